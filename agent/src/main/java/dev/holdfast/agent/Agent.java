@@ -12,7 +12,7 @@ import dev.holdfast.agent.api.http.HttpPages;
 import dev.holdfast.agent.api.http.ServerSentEvents;
 import dev.holdfast.agent.api.http.StatusPageFeed;
 import dev.holdfast.agent.cluster.AddressFollower;
-import dev.holdfast.agent.cluster.AdvertSenders;
+import dev.holdfast.agent.cluster.AdvertisementSenders;
 import dev.holdfast.agent.cluster.ClusterSettings;
 import dev.holdfast.agent.cluster.ClusterVrrpBridge;
 import dev.holdfast.agent.cluster.Maintenance;
@@ -330,16 +330,16 @@ public final class Agent {
         applySwarmAndPeers(config);
         container.start(scheduler, () -> config, stateDir);
         history.start(monitor::resume);
-        monitor.start(scheduler, this::hasHighAdvertRate);
+        monitor.start(scheduler, this::hasHighAdvertisementRate);
         startHostChecks(loaded);
-        configWatcher.start(scheduler, Path.of(loaded.positions().file()), this::hasHighAdvertRate);
+        configWatcher.start(scheduler, Path.of(loaded.positions().file()), this::hasHighAdvertisementRate);
     }
 
     /**
      * Returns whether the instances send so many advertisements per second that interpreted code or a garbage
      * collection could delay them. If so, the agent warms up before it starts VRRP, and reduces its background work.
      */
-    private boolean hasHighAdvertRate() {
+    private boolean hasHighAdvertisementRate() {
         return config.vrrp().isBusy();
     }
 
@@ -351,7 +351,7 @@ public final class Agent {
     private void startVrrp() {
         applyRealTime(config.vrrp().realTime());
         // At high advertisement rates, interpreted code misses its deadlines, so the warm-up has to finish first.
-        boolean warmUpFirst = hasHighAdvertRate();
+        boolean warmUpFirst = hasHighAdvertisementRate();
         if (warmUpFirst) {
             engine.rehearse(FULL_WARM_UP_ITERATIONS);
         }
@@ -362,7 +362,7 @@ public final class Agent {
             // interval is below one second. Otherwise, postpone the warm-up so that the agent can connect to its peers
             // first.
             boolean subSecondInterval = config.vrrp().specs().stream()
-                    .anyMatch(spec -> spec.advertInterval().toSeconds() == 0);
+                    .anyMatch(spec -> spec.advertisementInterval().toSeconds() == 0);
             CompletableFuture.delayedExecutor(
                             subSecondInterval ? 0 : WARM_UP_DELAY.toSeconds(),
                             TimeUnit.SECONDS,
@@ -612,8 +612,8 @@ public final class Agent {
     private List<InetAddress> competingMasters() {
         return queryInstances().orElse(List.of()).stream()
                 .flatMap(instance -> instance.rival().stream()
-                        .map(rival ->
-                                AdvertSenders.withScope(rival, instance.spec().interfaceName())))
+                        .map(rival -> AdvertisementSenders.withScope(
+                                rival, instance.spec().interfaceName())))
                 .distinct()
                 .toList();
     }

@@ -95,13 +95,13 @@ final class VrrpEventDispatcher implements EngineListener {
             boolean taken,
             TransitionReason reason,
             Optional<IpAddress> peerAddress,
-            Duration sinceLastAdvert) {
+            Duration sinceLastAdvertisement) {
         history.accept(new AddressMove(
                 instance.addresses(),
                 taken,
                 reason,
                 peerAddress,
-                sinceLastAdvert,
+                sinceLastAdvertisement,
                 () -> describeFailingTrackers(instance.name(), reason),
                 System.nanoTime()));
     }

@@ -8,7 +8,7 @@ import dev.holdfast.vrrp.engine.spec.RouterId;
 import dev.holdfast.vrrp.engine.status.EngineListener;
 import dev.holdfast.vrrp.engine.status.EngineStatus;
 import dev.holdfast.vrrp.engine.status.EngineStatus.GroupStatus;
-import dev.holdfast.vrrp.engine.status.HandOverResult;
+import dev.holdfast.vrrp.engine.status.HandoverResult;
 import dev.holdfast.vrrp.engine.status.InstanceStatus;
 import dev.holdfast.vrrp.engine.status.InstanceStatus.ClockDifference;
 import dev.holdfast.vrrp.engine.status.VipConflict;
@@ -41,7 +41,7 @@ final class FakeVrrpEngine implements VrrpEngineApi {
     /** The exception with which {@link #apply} fails, if any. */
     volatile Optional<RuntimeException> applyFailure = Optional.empty();
     /** The results that {@link #handOver} returns. */
-    volatile List<HandOverResult> handOverResults = List.of();
+    volatile List<HandoverResult> handoverResults = List.of();
 
     // These fields record the agent's calls.
     final Map<String, EffectivePriority> trackedPriorities = new ConcurrentHashMap<>();
@@ -148,8 +148,8 @@ final class FakeVrrpEngine implements VrrpEngineApi {
                 /* masterPriority= */ 0,
                 /* heldAddresses= */ List.of(),
                 /* faults= */ List.of(),
-                /* advertsSent= */ 7,
-                /* advertsReceived= */ 8,
+                /* advertisementsSent= */ 7,
+                /* advertisementsReceived= */ 8,
                 /* resignationsSent= */ 0,
                 /* resignationsReceived= */ 0,
                 Map.of(RejectReason.AUTH_DATA, 3L),
@@ -168,12 +168,12 @@ final class FakeVrrpEngine implements VrrpEngineApi {
     }
 
     @Override
-    public CompletableFuture<List<HandOverResult>> handOver(Optional<String> instance) {
+    public CompletableFuture<List<HandoverResult>> handOver(Optional<String> instance) {
         if (instance.isPresent() && specs.stream().noneMatch(spec -> spec.name().equals(instance.get()))) {
             return CompletableFuture.failedFuture(
                     new IllegalArgumentException("there is no instance " + instance.get()));
         }
-        return CompletableFuture.completedFuture(handOverResults.stream()
+        return CompletableFuture.completedFuture(handoverResults.stream()
                 .filter(result -> instance.isEmpty() || result.instance().equals(instance.get()))
                 .toList());
     }
@@ -184,7 +184,7 @@ final class FakeVrrpEngine implements VrrpEngineApi {
     }
 
     @Override
-    public void rehearse(int takeOvers) {
+    public void rehearse(int failovers) {
         warmedUpBeforeApply |= specs.isEmpty();
     }
 

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.holdfast.agent.cli.CliFixtures;
 import dev.holdfast.agent.cli.ExitCode;
 import dev.holdfast.keepalived.ConfigLoader;
-import dev.holdfast.vrrp.engine.status.HandOverResult;
-import dev.holdfast.vrrp.engine.status.HandOverResult.Outcome;
+import dev.holdfast.vrrp.engine.status.HandoverResult;
+import dev.holdfast.vrrp.engine.status.HandoverResult.Outcome;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.net.IpAddress;
 import java.io.PrintWriter;
@@ -74,8 +74,8 @@ class HandoverHandlerTest {
                 .run(arguments.toArray(String[]::new));
     }
 
-    private static HandOverResult result(String name, Outcome outcome, VrrpState state) {
-        return new HandOverResult(
+    private static HandoverResult result(String name, Outcome outcome, VrrpState state) {
+        return new HandoverResult(
                 name,
                 outcome,
                 state,
@@ -85,7 +85,7 @@ class HandoverHandlerTest {
 
     @Test
     void printsSuccessorAndDuration() {
-        engine.get().handOverResults = List.of(
+        engine.get().handoverResults = List.of(
                 result("VI_1", Outcome.HANDED_OVER, VrrpState.BACKUP),
                 result("VI_2", Outcome.HANDED_OVER, VrrpState.BACKUP));
 
@@ -97,7 +97,7 @@ class HandoverHandlerTest {
 
     @Test
     void handsOverOnlyTheNamedInstance() {
-        engine.get().handOverResults = List.of(
+        engine.get().handoverResults = List.of(
                 result("VI_1", Outcome.HANDED_OVER, VrrpState.BACKUP),
                 result("VI_2", Outcome.HANDED_OVER, VrrpState.BACKUP));
 
@@ -107,7 +107,7 @@ class HandoverHandlerTest {
 
     @Test
     void failsIfAnyInstanceHasNoSuccessor() {
-        engine.get().handOverResults = List.of(
+        engine.get().handoverResults = List.of(
                 result("VI_1", Outcome.NOBODY_FOLLOWED, VrrpState.MASTER),
                 result("VI_2", Outcome.HANDED_OVER, VrrpState.BACKUP));
 
@@ -119,7 +119,7 @@ class HandoverHandlerTest {
 
     @Test
     void failsIfNamedInstanceIsNotMaster() {
-        engine.get().handOverResults = List.of(result("VI_1", Outcome.NOT_MASTER, VrrpState.BACKUP));
+        engine.get().handoverResults = List.of(result("VI_1", Outcome.NOT_MASTER, VrrpState.BACKUP));
 
         assertThat(handOver("VI_1")).isEqualTo(ExitCode.FAILED);
         assertThat(err.toString())

@@ -56,13 +56,13 @@ public record HoldfastConfig(
      * @param secrets the cluster secrets: this agent authenticates with the first and accepts any of them; without a
      *     secret, the channel is disabled
      * @param seeds the agents from which to fetch the member list
-     * @param signAdverts when VRRP adverts are signed with a key derived from the secret
+     * @param signAdvertisements when VRRP advertisements are signed with a key derived from the secret
      */
     public record PeersConfig(
             InetSocketAddress listen,
             List<ClusterSecret> secrets,
             List<InetSocketAddress> seeds,
-            SignAdverts signAdverts) {
+            SignAdvertisements signAdvertisements) {
         /** The port at which another agent is expected unless one is given. It equals the default in reference.conf. */
         public static final int DEFAULT_PORT = 9652;
 
@@ -78,12 +78,12 @@ public record HoldfastConfig(
     }
 
     /** The values of {@code peers.sign-adverts}. */
-    public enum SignAdverts {
-        /** Adverts are signed once signing has been enabled cluster-wide, for example by {@code holdfast sign}. */
+    public enum SignAdvertisements {
+        /** Advertisements are signed once signing has been enabled cluster-wide, for example by {@code holdfast sign}. */
         AUTO,
-        /** Adverts are signed from the start. */
+        /** Advertisements are signed from the start. */
         ALWAYS,
-        /** Adverts are never signed, for networks where another VRRP implementation takes part. */
+        /** Advertisements are never signed, for networks where another VRRP implementation takes part. */
         NEVER
     }
 }

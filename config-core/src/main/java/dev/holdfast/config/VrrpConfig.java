@@ -40,16 +40,16 @@ public record VrrpConfig(
         boolean scriptsMayForce,
         Map<String, LinkDelay> linkDelays) {
     /**
-     * Above this many adverts (VRRP's heartbeat packets) per second, the JVM needs a warm-up. Without one, a
+     * Above this many advertisements (VRRP's heartbeat packets) per second, the JVM needs a warm-up. Without one, a
      * takeover of hundreds of instances is so slow that the other hosts time out the first instances again.
      */
-    private static final long BUSY_ADVERT_RATE = 5000;
+    private static final long BUSY_ADVERTISEMENT_RATE = 5000;
 
     /**
-     * Above this many adverts per second, {@link #startupSkew} is added to the startup delay. One instance never exceeds
+     * Above this many advertisements per second, {@link #startupSkew} is added to the startup delay. One instance never exceeds
      * it.
      */
-    private static final long SKEW_ADVERT_RATE = 100;
+    private static final long SKEW_ADVERTISEMENT_RATE = 100;
 
     private static final int HIGHEST_PRIORITY = 255;
     private static final Duration SKEW_PER_PRIORITY = Duration.ofMillis(4);
@@ -76,24 +76,25 @@ public record VrrpConfig(
                 groups.stream()
                         .map(group -> new GroupSpec(group.name(), group.members()))
                         .toList(),
-                advertsPerSecond() > SKEW_ADVERT_RATE ? startupDelay.plus(startupSkew()) : startupDelay,
+                advertisementsPerSecond() > SKEW_ADVERTISEMENT_RATE ? startupDelay.plus(startupSkew()) : startupDelay,
                 linkDelays);
     }
 
-    /** Returns whether the instances send so many adverts per second that the JVM needs a warm-up. */
+    /** Returns whether the instances send so many advertisements per second that the JVM needs a warm-up. */
     public boolean isBusy() {
-        return advertsPerSecond() > BUSY_ADVERT_RATE;
+        return advertisementsPerSecond() > BUSY_ADVERTISEMENT_RATE;
     }
 
-    private long advertsPerSecond() {
+    private long advertisementsPerSecond() {
         return instances.stream()
-                .mapToLong(instance -> 1_000 / instance.spec().advertInterval().toMillis())
+                .mapToLong(instance ->
+                        1_000 / instance.spec().advertisementInterval().toMillis())
                 .sum();
     }
 
     /**
      * Returns an extra startup delay that is longer for lower priorities. VRRP staggers hosts by priority too, but
-     * at short advert intervals only by milliseconds, which is less than startup times vary. Without this delay, a
+     * at short advertisement intervals only by milliseconds, which is less than startup times vary. Without this delay, a
      * low-priority host could take all addresses and lose them again at once.
      */
     private Duration startupSkew() {

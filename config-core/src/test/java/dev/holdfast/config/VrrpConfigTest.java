@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
  * 255, so that the host with the highest priority claims the addresses first.
  */
 class VrrpConfigTest {
-    /** Returns the startup delay of a host with 255 instances of the given priority and advert interval. */
+    /** Returns the startup delay of a host with 255 instances of the given priority and advertisement interval. */
     private static Duration startupDelay(int priority, int intervalMillis) throws ConfigException {
         String instances = IntStream.rangeClosed(1, 255)
                 .mapToObj(id -> """

@@ -64,7 +64,7 @@ final class AddressSection {
         return !entries.isEmpty() && entries.getFirst().isIpv6();
     }
 
-    /** Addresses that do not fit into a 1500-byte advert become excluded addresses, as in keepalived. */
+    /** Addresses that do not fit into a 1500-byte advertisement become excluded addresses, as in keepalived. */
     void overflowInto(AddressSection excluded) {
         int capacity = isIpv6() ? 89 : 255;
         if (entries.size() > capacity) {
@@ -102,7 +102,7 @@ final class AddressSection {
         }
     }
 
-    /** Why keepalived skips an address. We must skip it too, or the adverts would differ. */
+    /** Why keepalived skips an address. We must skip it too, or the advertisements would differ. */
     private Optional<String> whySkipped(String address, List<String> words) {
         IpFamily family;
         try {
@@ -203,7 +203,7 @@ final class AddressSection {
             case "no_track" -> options.put("track", "false");
             default -> {
                 if (ADDRESS.matcher(flag).matches()) {
-                    // If we advertised it, keepalived would reject our adverts.
+                    // If we advertised it, keepalived would reject our advertisements.
                     diagnostics.notCarried(
                             at,
                             label,

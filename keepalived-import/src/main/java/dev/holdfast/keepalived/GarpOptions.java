@@ -11,7 +11,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** keepalived's keywords about gratuitous ARP and neighbour advertisements, of {@code global_defs} or of one instance. */
+/** keepalived's keywords about gratuitous ARP and neighbor advertisements, of {@code global_defs} or of one instance. */
 final class GarpOptions {
     /** In output order. */
     private static final List<String> KEYS = List.of(

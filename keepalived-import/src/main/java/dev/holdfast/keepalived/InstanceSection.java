@@ -39,8 +39,8 @@ final class InstanceSection extends NamedSection {
     private final TrackBlocks tracks;
     private final NotifyOptions hooks;
     private final GarpOptions garp;
-    private @Nullable Duration advertInterval;
-    private @Nullable Source advertSource;
+    private @Nullable Duration advertisementInterval;
+    private @Nullable Source advertisementSource;
     private @Nullable Source authentication;
     private Optional<String> authType = Optional.empty();
     private @Nullable Item password;
@@ -95,9 +95,9 @@ final class InstanceSection extends NamedSection {
             case "state" -> values.verbatim(statement, label).ifPresent(state -> state(state, source));
             case "advert_int" ->
                 values.seconds(statement, label).ifPresent(interval -> {
-                    repeated(advertInterval != null, source);
-                    advertInterval = interval;
-                    advertSource = source;
+                    repeated(advertisementInterval != null, source);
+                    advertisementInterval = interval;
+                    advertisementSource = source;
                 });
             case "nopreempt" -> set("preempt", flag(statement, label, "false", source));
             case "preempt" -> set("preempt", flag(statement, label, "true", source));
@@ -275,7 +275,7 @@ final class InstanceSection extends NamedSection {
         writer.putListIfAny("routes", routes.items());
         writer.putListIfAny("rules", rules.items());
         protocol.write(writer, globalProtocol);
-        // keepalived accepts signed adverts only from peers.
+        // keepalived accepts signed advertisements only from peers.
         transport.write(
                 writer,
                 ipv6 ? IpFamily.IPV6 : IpFamily.IPV4,
@@ -373,27 +373,27 @@ final class InstanceSection extends NamedSection {
 
     /** Rounds the interval as keepalived does: to whole seconds in version 2, to hundredths in version 3. */
     private void roundInterval(boolean isV3) {
-        if (advertInterval == null || advertSource == null) {
+        if (advertisementInterval == null || advertisementSource == null) {
             return;
         }
         long step = isV3 ? 10_000_000L : 1_000_000_000L;
-        long nanos = advertInterval.toNanos();
+        long nanos = advertisementInterval.toNanos();
         long maxNanos = isV3 ? 40_950_000_000L : Long.MAX_VALUE;
         long rounded = Math.min(Math.max(1, (nanos + step / 2) / step) * step, maxNanos);
         if (rounded != nanos) {
             diagnostics.warn(
                     WarningReason.ROUNDED,
-                    advertSource.position(),
-                    advertSource.label(),
+                    advertisementSource.position(),
+                    advertisementSource.label(),
                     "VRRPv"
                             + (isV3
                                     ? "3 supports hundredths of a second, up to 40.95 s"
                                     : "2 supports only whole seconds")
                             + "; rounded to "
-                            + ValueParser.time(Duration.ofNanos(rounded), advertSource)
+                            + ValueParser.time(Duration.ofNanos(rounded), advertisementSource)
                                     .rendered());
         }
-        settings.put("advert-interval", ValueParser.time(Duration.ofNanos(rounded), advertSource));
+        settings.put("advert-interval", ValueParser.time(Duration.ofNanos(rounded), advertisementSource));
     }
 
     /** Resets the settings that keepalived forbids in strict mode. */

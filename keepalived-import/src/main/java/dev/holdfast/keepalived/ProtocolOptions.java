@@ -74,7 +74,7 @@ final class ProtocolOptions {
         return settings.containsKey("strict") ? Optional.empty() : Optional.ofNullable(global.settings.get("strict"));
     }
 
-    /** Whether a unicast instance accepts adverts only from its peers. */
+    /** Whether a unicast instance accepts advertisements only from its peers. */
     boolean acceptsPeersOnly(ProtocolOptions global) {
         return isEnabled(PEERS_ONLY, global);
     }

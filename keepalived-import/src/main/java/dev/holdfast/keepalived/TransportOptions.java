@@ -145,7 +145,7 @@ final class TransportOptions {
      * Writes the unicast or multicast block.
      *
      * @param family that of the virtual addresses
-     * @param peersOnly whether to accept adverts only from peers; a peer's TTL limit implies this
+     * @param peersOnly whether to accept advertisements only from peers; a peer's TTL limit implies this
      */
     void write(
             HoconWriter writer,
@@ -177,7 +177,7 @@ final class TransportOptions {
         }
         group = group(diagnostics, Optional.ofNullable(group), family).orElse(null);
         if (unicast != null) {
-            // A list shared by all hosts includes this host, which needs no advert from itself.
+            // A list shared by all hosts includes this host, which needs no advertisement from itself.
             Set<String> seen = new HashSet<>(source == null ? Set.of() : Set.of(source.rendered()));
             peers.removeIf(peer -> !seen.add(HoconWriter.string(peer.address())));
             peers.removeIf(peer -> isLocal(peer, virtualAddresses));
@@ -212,7 +212,7 @@ final class TransportOptions {
         }
     }
 
-    /** Only the MASTER sends, so adverts to a virtual or loopback address never leave the host. */
+    /** Only the MASTER sends, so advertisements to a virtual or loopback address never leave the host. */
     private boolean isLocal(Peer peer, List<String> virtualAddresses) {
         IpAddress address = IpAddress.parse(peer.address());
         boolean local = address.toInetAddress().isLoopbackAddress()

@@ -50,7 +50,7 @@ class ImporterHmacTest {
                         anti_replay time
                         time_window 20
                         mode permissive
-                        colour %s
+                        color %s
                     }
                 }
                 """.formatted(SECRET, key, SECRET));

@@ -215,14 +215,15 @@ class ImporterProtocolTest {
     void convertsProtocolOptions(
             String globals,
             String line,
-            boolean lowerPriorityNoAdvert,
-            boolean higherPrioritySendAdvert,
+            boolean lowerPriorityNoAdvertisement,
+            boolean higherPrioritySendAdvertisement,
             boolean strict,
             boolean skipAddressCheck)
             throws ConfigException {
         LoadedConfig loaded = load(globals, line);
 
-        assertThat(spec(loaded).rivals()).isEqualTo(new RivalPolicy(lowerPriorityNoAdvert, higherPrioritySendAdvert));
+        assertThat(spec(loaded).rivals())
+                .isEqualTo(new RivalPolicy(lowerPriorityNoAdvertisement, higherPrioritySendAdvertisement));
         assertThat(spec(loaded).receiveChecks()).isEqualTo(new ReceiveChecks(strict, skipAddressCheck));
         assertThat(loaded.warnings()).isEmpty();
     }

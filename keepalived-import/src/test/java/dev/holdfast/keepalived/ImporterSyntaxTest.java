@@ -291,7 +291,7 @@ class ImporterSyntaxTest {
                         }""")).specs().getFirst();
 
         assertThat(spec.priority()).isEqualTo(100);
-        assertThat(spec.advertInterval()).hasSeconds(3);
+        assertThat(spec.advertisementInterval()).hasSeconds(3);
         assertThat(spec.addresses())
                 .extracting(vip -> vip.address().toString())
                 .containsExactly("10.0.0.70", "10.0.0.72");

@@ -219,7 +219,7 @@ class KeepalivedImporterTest {
         InstanceSpec spec = instance("").spec();
 
         assertThat(spec.priority()).isEqualTo(100);
-        assertThat(spec.advertInterval()).isEqualTo(Duration.ofSeconds(1));
+        assertThat(spec.advertisementInterval()).isEqualTo(Duration.ofSeconds(1));
         assertThat(spec.initialState()).isEqualTo(VrrpState.BACKUP);
         assertThat(spec.preempt()).isTrue();
     }
@@ -355,7 +355,7 @@ class KeepalivedImporterTest {
                 .isEmpty();
     }
 
-    static Stream<Arguments> advertIntervals() {
+    static Stream<Arguments> advertisementIntervals() {
         return Stream.of(
                 arguments("advert_int 2", 2000),
                 arguments("advert_int 1.5", 2000),
@@ -370,9 +370,9 @@ class KeepalivedImporterTest {
     }
 
     @ParameterizedTest
-    @MethodSource("advertIntervals")
-    void roundsAdvertIntervalLikeKeepalived(String lines, long millis) throws ConfigException {
-        assertThat(instance(lines).spec().advertInterval()).isEqualTo(Duration.ofMillis(millis));
+    @MethodSource("advertisementIntervals")
+    void roundsAdvertisementIntervalLikeKeepalived(String lines, long millis) throws ConfigException {
+        assertThat(instance(lines).spec().advertisementInterval()).isEqualTo(Duration.ofMillis(millis));
     }
 
     static Stream<Arguments> invalidNumbers() {
@@ -412,7 +412,7 @@ class KeepalivedImporterTest {
 
         InstanceSpec spec = loaded.config().vrrp().specs().getFirst();
         assertThat(spec.version()).isEqualTo(VrrpVersion.V3);
-        assertThat(spec.advertInterval()).isEqualTo(Duration.ofMillis(250));
+        assertThat(spec.advertisementInterval()).isEqualTo(Duration.ofMillis(250));
     }
 
     @Test

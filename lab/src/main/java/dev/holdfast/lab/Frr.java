@@ -201,7 +201,7 @@ public final class Frr implements AutoCloseable {
     }
 
     /** Returns how many advertisements FRR has accepted. It neither counts nor logs those that it rejects. */
-    public long advertsReceived() {
+    public long advertisementsReceived() {
         return queryStatus().path("stats").path("adverRx").asLong();
     }
 

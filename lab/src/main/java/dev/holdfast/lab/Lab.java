@@ -248,7 +248,7 @@ public final class Lab implements AutoCloseable {
     }
 
     /** Starts capturing only this host's own advertisements, which keeps the capture small during a flood. */
-    Sniffer sniffAdvertsOf(Host host) {
+    Sniffer sniffAdvertisementsOf(Host host) {
         return sniff(host.link().port(), "ip proto 112 and src host " + host.address());
     }
 

@@ -23,7 +23,7 @@ public final class Sniffer implements AutoCloseable {
             .appendFraction(ChronoField.NANO_OF_SECOND, 6, 9, true)
             .toFormatter(Locale.ROOT);
     private static final String PREFIX = "^(\\S+ \\S+) ([0-9a-f:]{17}) > ([0-9a-f:]{17}), ethertype [^:]*: ";
-    private static final Pattern ADVERT = Pattern.compile(
+    private static final Pattern ADVERTISEMENT = Pattern.compile(
             PREFIX
                     + "(\\S+) > (\\S+): (?:ip-proto-112 |\\(.*\\) )?VRRPv([23]), Advertisement, .*?vrid (\\d+), prio (\\d+)(.*)$");
     private static final Pattern ARP_REQUEST =
@@ -31,7 +31,7 @@ public final class Sniffer implements AutoCloseable {
     private static final Pattern ARP_REPLY = Pattern.compile(PREFIX + "Reply (\\S+) is-at ([0-9a-f:]{17}),.*$");
 
     private final LabProcess tcpdump;
-    private final List<Advert> adverts = new ArrayList<>();
+    private final List<Advertisement> advertisements = new ArrayList<>();
     private final List<Arp> arps = new ArrayList<>();
     private int linesRead;
 
@@ -51,7 +51,7 @@ public final class Sniffer implements AutoCloseable {
      * @param virtualRouterId from 1 to 255
      * @param priority from 0 to 255
      */
-    public record Advert(
+    public record Advertisement(
             Instant at,
             String sourceMac,
             String source,
@@ -79,8 +79,8 @@ public final class Sniffer implements AutoCloseable {
     }
 
     /** Returns all advertisements so far, oldest first. */
-    public List<Advert> adverts() {
-        return advertsFrom(0);
+    public List<Advertisement> advertisements() {
+        return advertisementsFrom(0);
     }
 
     /** Returns all ARP packets so far, oldest first. */
@@ -89,9 +89,9 @@ public final class Sniffer implements AutoCloseable {
     }
 
     /** Returns the advertisements that follow the first {@code skipped} ones, for callers that poll. */
-    public synchronized List<Advert> advertsFrom(int skipped) {
+    public synchronized List<Advertisement> advertisementsFrom(int skipped) {
         read();
-        return List.copyOf(adverts.subList(Math.min(skipped, adverts.size()), adverts.size()));
+        return List.copyOf(advertisements.subList(Math.min(skipped, advertisements.size()), advertisements.size()));
     }
 
     /** Returns the ARP packets that follow the first {@code skipped} ones, for callers that poll. */
@@ -103,22 +103,22 @@ public final class Sniffer implements AutoCloseable {
     private void read() {
         for (LabProcess.Line line : tcpdump.linesFrom(linesRead)) {
             linesRead++;
-            advert(line.text())
-                    .ifPresentOrElse(adverts::add, () -> arp(line.text()).ifPresent(arps::add));
+            advertisement(line.text())
+                    .ifPresentOrElse(advertisements::add, () -> arp(line.text()).ifPresent(arps::add));
         }
     }
 
     /** Returns the host's latest advertisement, ignoring those with priority 0, by which a MASTER resigns. */
-    public Optional<Advert> lastAdvertOf(Host host) {
-        return adverts().stream()
-                .filter(advert -> advert.source().equals(host.address()) && advert.priority() > 0)
+    public Optional<Advertisement> lastAdvertisementOf(Host host) {
+        return advertisements().stream()
+                .filter(advertisement -> advertisement.source().equals(host.address()) && advertisement.priority() > 0)
                 .reduce((earlier, later) -> later);
     }
 
-    static Optional<Advert> advert(String line) {
-        Matcher m = ADVERT.matcher(line);
+    static Optional<Advertisement> advertisement(String line) {
+        Matcher m = ADVERTISEMENT.matcher(line);
         return m.matches()
-                ? Optional.of(new Advert(
+                ? Optional.of(new Advertisement(
                         time(m.group(1)),
                         m.group(2),
                         m.group(4),

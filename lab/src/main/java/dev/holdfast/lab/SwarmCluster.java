@@ -53,7 +53,7 @@ public final class SwarmCluster {
         SwarmCluster cluster = empty(lab, numbered("m", managers), numbered("w", workers));
         Dockerd first = cluster.managers.getFirst();
         Swarm.createSecret(first, "password", "1234");
-        Swarm.createConfig(first, "settings", "colour = blue");
+        Swarm.createConfig(first, "settings", "color = blue");
         Swarm.createNetwork(first, "backend");
         Swarm.createService(first, "web", 1);
         return cluster;

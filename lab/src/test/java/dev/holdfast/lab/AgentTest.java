@@ -54,8 +54,9 @@ class AgentTest {
         Instant resigned = Await.value(
                         "the advertisement with priority 0",
                         LIMIT,
-                        () -> sniffer.adverts().stream()
-                                .filter(advert -> advert.source().equals(a.address()) && advert.priority() == 0)
+                        () -> sniffer.advertisements().stream()
+                                .filter(advertisement ->
+                                        advertisement.source().equals(a.address()) && advertisement.priority() == 0)
                                 .findFirst()
                                 .orElse(null))
                 .at();
@@ -180,8 +181,9 @@ class AgentTest {
         Await.until(
                 "a to advertise its lower priority",
                 LIMIT,
-                () -> sniffer.adverts().stream()
-                        .anyMatch(advert -> advert.source().equals(a.address()) && advert.priority() == 50));
+                () -> sniffer.advertisements().stream()
+                        .anyMatch(advertisement ->
+                                advertisement.source().equals(a.address()) && advertisement.priority() == 50));
 
         a.write("healthy", "");
         lab.awaitSoleOwner(a, Router.VIP, LIMIT);

@@ -14,7 +14,7 @@ import java.util.Locale;
 /**
  * The measured impact of an attack on the agent that it targets.
  *
- * @param adverts the number of advertisements that the agent sent
+ * @param advertisements the number of advertisements that the agent sent
  * @param longestGap the longest time between two advertisements
  * @param megabytes the peak resident memory
  * @param processors the average number of cores that the agent used
@@ -24,7 +24,7 @@ import java.util.Locale;
  * @param reconnectTime how long a restarted peer takes until the two agents are connected again
  */
 record AttackCost(
-        long adverts,
+        long advertisements,
         Duration longestGap,
         long megabytes,
         double processors,
@@ -44,11 +44,11 @@ record AttackCost(
         long megabytes = 0;
         long slowest = 0;
         int unanswered = 0;
-        try (Sniffer sniffer = lab.sniffAdvertsOf(agent.host())) {
+        try (Sniffer sniffer = lab.sniffAdvertisementsOf(agent.host())) {
             Await.until(
                     "an advertisement before the attack",
                     Await.LIMIT,
-                    () -> !sniffer.adverts().isEmpty());
+                    () -> !sniffer.advertisements().isEmpty());
             beginAttack.run();
             long ticksBefore = cpuTicks(agent);
             long start = System.nanoTime();
@@ -66,10 +66,11 @@ record AttackCost(
             Await.until(
                     "an advertisement after the attack",
                     Await.LIMIT,
-                    () -> sniffer.adverts().stream()
-                            .anyMatch(advert -> advert.at().isAfter(end)));
-            List<Instant> times =
-                    sniffer.adverts().stream().map(Sniffer.Advert::at).toList();
+                    () -> sniffer.advertisements().stream()
+                            .anyMatch(advertisement -> advertisement.at().isAfter(end)));
+            List<Instant> times = sniffer.advertisements().stream()
+                    .map(Sniffer.Advertisement::at)
+                    .toList();
             Duration gap = Duration.ZERO;
             for (int i = 1; i < times.size(); i++) {
                 Duration next = Duration.between(times.get(i - 1), times.get(i));
@@ -88,7 +89,8 @@ record AttackCost(
     }
 
     AttackCost withReconnectTime(Duration after) {
-        return new AttackCost(adverts, longestGap, megabytes, processors, slowestAnswer, unanswered, logLines, after);
+        return new AttackCost(
+                advertisements, longestGap, megabytes, processors, slowestAnswer, unanswered, logLines, after);
     }
 
     /** Asserts that the agent kept advertising and responding, with bounded memory and logging. */
@@ -143,8 +145,8 @@ record AttackCost(
     public String toString() {
         return String.format(
                 Locale.ROOT,
-                "%d adverts, gap %d ms, %d MB, %.2f processors, slowest answer %d ms, %d unanswered, %d lines of log, back after %d ms",
-                adverts,
+                "%d advertisements, gap %d ms, %d MB, %.2f processors, slowest answer %d ms, %d unanswered, %d lines of log, back after %d ms",
+                advertisements,
                 longestGap.toMillis(),
                 megabytes,
                 processors,

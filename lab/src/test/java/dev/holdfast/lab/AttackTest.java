@@ -77,7 +77,7 @@ class AttackTest {
         HTTP_CLIENTS("HTTP: endless requests, and responses that are never read"),
         STATUS_SOCKET("status.sock: endless requests, each with a new field name"),
         ARP("ARP: a flood of claims to the VIP"),
-        ADVERTS("VRRP: a flood of advertisements for our virtual router with a forged signature"),
+        ADVERTISEMENTS("VRRP: a flood of advertisements for our virtual router with a forged signature"),
         SILENT("channel: idle connections"),
         HALF("channel: incomplete handshakes"),
         RECORDS("channel: endless TLS records"),
@@ -102,10 +102,10 @@ class AttackTest {
             case STATUS_SOCKET ->
                 scene.local().newFieldNames(scene.agent().host().directory().resolve("run/status.sock"));
             case ARP -> stranger.arpFlood(Router.VIP);
-            case ADVERTS ->
-                stranger.advertFlood(
-                        UnauthenticatedDeviceTest.advert(stranger.host(), scene.instance(), 254),
-                        ClusterSecret.parse(SECRET).advertKeyId());
+            case ADVERTISEMENTS ->
+                stranger.advertisementFlood(
+                        UnauthenticatedDeviceTest.advertisement(stranger.host(), scene.instance(), 254),
+                        ClusterSecret.parse(SECRET).advertisementKeyId());
             case SILENT -> scene.connections(new byte[0]);
             case HALF -> scene.connections(Attacker.hello());
             case RECORDS -> scene.connections(Attacker.endlessRecord());
@@ -136,7 +136,7 @@ class AttackTest {
     }
 
     @Test
-    void keepsAdvertsAndRolesUnderAllAttacks(Lab lab) {
+    void keepsAdvertisementsAndRolesUnderAllAttacks(Lab lab) {
         attack(lab, EnumSet.allOf(Attack.class), false).assertAcceptable(GAP_BESIDE_OTHERS);
     }
 
@@ -205,7 +205,7 @@ class AttackTest {
             cost = cost.withReconnectTime(Duration.ofNanos(System.nanoTime() - up));
             System.out.println(attacks + ": " + cost);
         }
-        if (attacks.contains(Attack.ADVERTS)) {
+        if (attacks.contains(Attack.ADVERTISEMENTS)) {
             Await.until(
                     "forged signatures to be counted",
                     LIMIT,

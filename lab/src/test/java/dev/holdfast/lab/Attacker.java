@@ -3,7 +3,7 @@ package dev.holdfast.lab;
 import dev.holdfast.peer.Insider;
 import dev.holdfast.vrrp.engine.ffi.Layouts;
 import dev.holdfast.vrrp.engine.ffi.Libc;
-import dev.holdfast.vrrp.engine.neighbours.NeighbourSendSocket;
+import dev.holdfast.vrrp.engine.neighbors.NeighborSendSocket;
 import dev.holdfast.vrrp.engine.raw.RawSocket;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.net.IpFamily;
@@ -109,7 +109,7 @@ final class Attacker implements AutoCloseable {
         host.link().stopLearning();
         Thread flood = new Thread(() -> host.call(() -> {
             try (Arena arena = Arena.ofConfined();
-                    NeighbourSendSocket socket = new NeighbourSendSocket(new Libc(arena), arena)) {
+                    NeighborSendSocket socket = new NeighborSendSocket(new Libc(arena), arena)) {
                 int ifindex = NetworkInterface.getByName(host.interfaceName()).getIndex();
                 IpAddress vip = IpAddress.parse(address);
                 ByteBuffer mac = ByteBuffer.allocate(6).put((byte) 2);
@@ -127,25 +127,25 @@ final class Attacker implements AutoCloseable {
      * Floods the network with an advertisement whose signature is valid except for the HMAC, which is the most
      * expensive kind to reject.
      */
-    void advertFlood(byte[] unsigned, int keyId) {
+    void advertisementFlood(byte[] unsigned, int keyId) {
         start(new Thread(() -> host.call(() -> {
             int ifindex = NetworkInterface.getByName(host.interfaceName()).getIndex();
             try (Arena arena = Arena.ofConfined();
                     RawSocket socket = RawSocket.open(new Libc(arena), IpFamily.IPV4, ifindex)) {
                 long group = Advertisement.GROUP_IPV4.low();
-                byte[] advert = ByteBuffer.allocate(unsigned.length + 28)
+                byte[] advertisement = ByteBuffer.allocate(unsigned.length + 28)
                         .put(unsigned)
                         .put((byte) 1)
                         .put((byte) keyId)
                         .array();
-                MemorySegment datagram = arena.allocate(Ipv4Header.MIN_LENGTH + advert.length);
+                MemorySegment datagram = arena.allocate(Ipv4Header.MIN_LENGTH + advertisement.length);
                 Ipv4Header.write(
                         datagram.asByteBuffer(),
                         0,
                         255,
                         IpAddress.parse(host.address()).low(),
                         group);
-                datagram.asByteBuffer().put(Ipv4Header.MIN_LENGTH, advert);
+                datagram.asByteBuffer().put(Ipv4Header.MIN_LENGTH, advertisement);
                 MemorySegment message = Layouts.message(arena, datagram, Layouts.sockaddrIn(arena, group));
                 Libc libc = new Libc(arena);
                 while (!closed) {

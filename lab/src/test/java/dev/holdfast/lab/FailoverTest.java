@@ -60,7 +60,7 @@ class FailoverTest {
         Await.until(
                 "the first advertisement from a",
                 LIMIT,
-                () -> sniffer.lastAdvertOf(a).isPresent());
+                () -> sniffer.lastAdvertisementOf(a).isPresent());
         assertThat(client.succeeds("ping", "-c1", "-W2", Router.VIP)).isTrue();
         assertThat(client.neighbor(Router.VIP)).contains(a.mac());
         // With unicast, the advertisements of b only reach the wire if b has resolved a's address before the cut.
@@ -78,8 +78,8 @@ class FailoverTest {
         Await.until(
                 "the first advertisement from b",
                 LIMIT,
-                () -> sniffer.lastAdvertOf(b).isPresent());
-        Instant lastHeard = sniffer.lastAdvertOf(a).orElseThrow().at();
+                () -> sniffer.lastAdvertisementOf(b).isPresent());
+        Instant lastHeard = sniffer.lastAdvertisementOf(a).orElseThrow().at();
         Duration masterDown = Duration.ofMillis(mode.masterDownMillis(LOW));
         assertThat(Duration.between(lastHeard, taken))
                 .as("from the last advertisement heard to the failover")
@@ -112,7 +112,7 @@ class FailoverTest {
     }
 
     @Test
-    void clientFindsMasterAfterRepairInEitherAdvertOrder(Lab lab) {
+    void clientFindsMasterAfterRepairInEitherAdvertisementOrder(Lab lab) {
         Host a = lab.host("a");
         Host b = lab.host("b");
         Host client = lab.host("client");

@@ -90,7 +90,7 @@ enum Fault {
         }
     },
     /** The second router does not receive the first one's advertisements, but the opposite direction works. */
-    ADVERTS_LOST_ON_THE_WAY {
+    ADVERTISEMENTS_LOST_ON_THE_WAY {
         @Override
         Instant inject(RouterPair routers) {
             int firstLogStart = logLength(routers.first());
@@ -109,7 +109,7 @@ enum Fault {
         }
     },
     /** The first router's own firewall blocks its advertisements. */
-    ADVERTS_BLOCKED_BY_OWN_FIREWALL {
+    ADVERTISEMENTS_BLOCKED_BY_OWN_FIREWALL {
         @Override
         Instant inject(RouterPair routers) {
             int logStart = logLength(routers.first());
@@ -331,7 +331,7 @@ enum Fault {
     boolean concerns(Program first, Program second) {
         boolean ours = first == Program.HOLDFAST && second == Program.HOLDFAST;
         return switch (this) {
-            case STOPPED_FOR_10_S, SILENTLY_CUT_OFF, ADVERTS_LOST_ON_THE_WAY ->
+            case STOPPED_FOR_10_S, SILENTLY_CUT_OFF, ADVERTISEMENTS_LOST_ON_THE_WAY ->
                 first == Program.HOLDFAST || second == Program.HOLDFAST;
             default -> ours;
         };

@@ -195,7 +195,7 @@ class IncidentsTest {
     }
 
     @Test
-    void sendsOneMessageForStrayAdvertsFromManySenders(Lab lab) {
+    void sendsOneMessageForStrayAdvertisementsFromManySenders(Lab lab) {
         AlertReceiver.start(lab.gateway(), lab, messages::add);
         Stream.of("a", "b", "c").forEach(name -> agents.add(joined.add(lab.host(name), AlertReceiver.CONFIG)));
         awaitSetUp();
@@ -205,7 +205,7 @@ class IncidentsTest {
             Host stranger = lab.host("s" + i);
             RawVrrp raw = RawVrrp.open(stranger);
             lab.closeWithLab(raw);
-            senders.add(() -> raw.send(UnauthenticatedDeviceTest.advert(stranger, instance, 250), 255));
+            senders.add(() -> raw.send(UnauthenticatedDeviceTest.advertisement(stranger, instance, 250), 255));
         }
 
         AtomicInteger sent = new AtomicInteger();

@@ -247,10 +247,10 @@ class JoinTest {
     }
 
     private static String tokenWithAnotherKeyId(String old) {
-        int taken = ClusterSecret.parse(old.strip()).advertKeyId();
+        int taken = ClusterSecret.parse(old.strip()).advertisementKeyId();
         return Stream.of("1", "2", "3")
                 .map(digit -> digit.repeat(64))
-                .filter(token -> ClusterSecret.parse(token).advertKeyId() != taken)
+                .filter(token -> ClusterSecret.parse(token).advertisementKeyId() != taken)
                 .findFirst()
                 .orElseThrow();
     }

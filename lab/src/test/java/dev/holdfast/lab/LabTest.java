@@ -66,8 +66,8 @@ class LabTest {
                 "b to announce the VIP",
                 SOON,
                 () -> firstArp(sniffer, b, beforeCut).orElse(null));
-        Instant lastAdvert = sniffer.lastAdvertOf(a).orElseThrow().at();
-        assertThat(Duration.between(lastAdvert, taken))
+        Instant lastAdvertisement = sniffer.lastAdvertisementOf(a).orElseThrow().at();
+        assertThat(Duration.between(lastAdvertisement, taken))
                 .as("Master_Down_Interval: three intervals and a skew")
                 .isGreaterThan(Duration.ofMillis(300));
         assertThat(gap.before()).contains("a");
@@ -83,10 +83,10 @@ class LabTest {
         Instant heard = Await.value(
                 "an advertisement from a after the repair",
                 SOON,
-                () -> sniffer.adverts().stream()
-                        .filter(advert -> advert.source().equals(a.address())
-                                && advert.at().isAfter(restored))
-                        .map(Sniffer.Advert::at)
+                () -> sniffer.advertisements().stream()
+                        .filter(advertisement -> advertisement.source().equals(a.address())
+                                && advertisement.at().isAfter(restored))
+                        .map(Sniffer.Advertisement::at)
                         .findFirst()
                         .orElse(null));
         assertThat(overlap)

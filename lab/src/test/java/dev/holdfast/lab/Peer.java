@@ -108,7 +108,7 @@ abstract sealed class Peer {
         void awaitBackup() {
             agent().awaitVrrpState(Router.INSTANCE, "BACKUP", LIMIT);
             Await.until(
-                    host + " to accept adverts",
+                    host + " to accept advertisements",
                     LIMIT,
                     () -> agent().metric("holdfast_vrrp_advertisements_received_total") > 0);
         }
@@ -234,7 +234,8 @@ abstract sealed class Peer {
         @Override
         void awaitBackup() {
             frr().awaitState("Backup", LIMIT);
-            Await.until("FRR of " + host + " to accept adverts", LIMIT, () -> frr().advertsReceived() > 0);
+            Await.until(
+                    "FRR of " + host + " to accept advertisements", LIMIT, () -> frr().advertisementsReceived() > 0);
         }
     }
 

@@ -159,7 +159,7 @@ class RealPeersTest {
         Frr frr = Frr.start(b, Router.of(Mode.V2_PASS, 100).frr());
         // FRR ignores the higher priority, because it rejects advertisements with a password.
         frr.awaitState("Master", LIMIT);
-        assertThat(frr.advertsReceived()).isZero();
+        assertThat(frr.advertisementsReceived()).isZero();
     }
 
     /** Hosts that share one virtual router, in descending order of priority, and a client that uses the VIP. */

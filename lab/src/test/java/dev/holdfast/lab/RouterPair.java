@@ -255,21 +255,21 @@ final class RouterPair {
             sent.put(instance, count(first, "holdfast_vrrp_advertisements_sent_total", instance));
             heard.put(instance, count(second, "holdfast_vrrp_advertisements_received_total", instance));
         });
-        long adverts = 2 * LIFETIME.toMillis() / INTERVAL.toMillis();
+        long advertisements = 2 * LIFETIME.toMillis() / INTERVAL.toMillis();
         // Ignore earlier events that a watch records late.
         Instant quiet = Instant.now().plus(NOISE);
         if (first.isHoldfast() || second.isHoldfast()) {
             Await.until(
                     "the first to send, and the second to receive, %d more advertisements from each family"
-                            .formatted(adverts),
+                            .formatted(advertisements),
                     LIMIT,
                     () -> INSTANCES.stream()
                             .allMatch(instance -> (!first.isHoldfast()
                                             || count(first, "holdfast_vrrp_advertisements_sent_total", instance)
-                                                    >= sent.getOrDefault(instance, 0.0) + adverts)
+                                                    >= sent.getOrDefault(instance, 0.0) + advertisements)
                                     && (!second.isHoldfast()
                                             || count(second, "holdfast_vrrp_advertisements_received_total", instance)
-                                                    >= heard.getOrDefault(instance, 0.0) + adverts)));
+                                                    >= heard.getOrDefault(instance, 0.0) + advertisements)));
         }
         awaitOwners(Set.of(first));
         return watches.values().stream()

@@ -41,7 +41,7 @@ class SideEffectsTest {
     @Tag("soak")
     @ParameterizedTest
     @CsvSource({"V3_FAST, false", "V2_UNICAST, false", "V2_MULTICAST, true"})
-    void detectsAndFixesNatOfAdverts(Mode mode, boolean signed, Lab lab) {
+    void detectsAndFixesNatOfAdvertisements(Mode mode, boolean signed, Lab lab) {
         String key = signed ? "authentication.keys.1.secret = " + "k".repeat(32) : "";
         Host a = lab.host("a");
         Host b = lab.host("b");

@@ -8,11 +8,12 @@ import org.junit.jupiter.api.Test;
 /** Tests the parser with lines in the format of tcpdump 4.99. */
 class SnifferTest {
     @Test
-    void readsAdvert() {
-        assertThat(Sniffer.advert("2026-11-20 21:52:14.143950 6a:00:00:00:00:01 > 01:00:5e:00:00:12, ethertype IPv4"
-                        + " (0x0800), length 54: 10.77.0.11 > 224.0.0.18: VRRPv2, Advertisement, vrid 51, prio 100,"
-                        + " authtype simple, intvl 1s, length 20"))
-                .contains(new Sniffer.Advert(
+    void readsAdvertisement() {
+        assertThat(Sniffer.advertisement(
+                        "2026-11-20 21:52:14.143950 6a:00:00:00:00:01 > 01:00:5e:00:00:12, ethertype IPv4"
+                                + " (0x0800), length 54: 10.77.0.11 > 224.0.0.18: VRRPv2, Advertisement, vrid 51, prio 100,"
+                                + " authtype simple, intvl 1s, length 20"))
+                .contains(new Sniffer.Advertisement(
                         Instant.parse("2026-11-20T21:52:14.143950Z"),
                         "6a:00:00:00:00:01",
                         "10.77.0.11",
@@ -46,7 +47,7 @@ class SnifferTest {
 
     @Test
     void ignoresOtherPackets() {
-        assertThat(Sniffer.advert("tcpdump: listening on br0, link-type EN10MB (Ethernet)"))
+        assertThat(Sniffer.advertisement("tcpdump: listening on br0, link-type EN10MB (Ethernet)"))
                 .isEmpty();
         assertThat(Sniffer.arp("")).isEmpty();
     }

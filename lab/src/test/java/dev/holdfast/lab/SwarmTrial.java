@@ -421,7 +421,7 @@ final class SwarmTrial {
     /** Counts the force calls in all agents' journals, except those that were canceled before they were sent. */
     long attempts() {
         return agents.values().stream()
-                .mapToLong(agent -> count(agent, "\"event\":\"attempt\"") - count(agent, "\"result\":\"cancelled\""))
+                .mapToLong(agent -> count(agent, "\"event\":\"attempt\"") - count(agent, "\"result\":\"canceled\""))
                 .sum();
     }
 

@@ -125,7 +125,8 @@ class UnauthenticatedDeviceTest {
         RawVrrp raw = RawVrrp.open(from);
         ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
         var _ = timer.scheduleWithFixedDelay(
-                () -> IntStream.of(priorities).forEach(priority -> raw.send(advert(from, instance, priority), 255)),
+                () -> IntStream.of(priorities)
+                        .forEach(priority -> raw.send(advertisement(from, instance, priority), 255)),
                 0,
                 200,
                 TimeUnit.MILLISECONDS);
@@ -135,18 +136,20 @@ class UnauthenticatedDeviceTest {
         });
     }
 
-    static byte[] advert(Host from, JsonNode instance, int priority) {
+    static byte[] advertisement(Host from, JsonNode instance, int priority) {
         int version = instance.path("version").asInt();
-        ByteBuffer advert = ByteBuffer.allocate(version == 2 ? 20 : 12)
+        ByteBuffer advertisement = ByteBuffer.allocate(version == 2 ? 20 : 12)
                 .put(new byte[] {
                     (byte) (version << 4 | 1), (byte) instance.path("vrid").asInt(), (byte) priority, 1
                 })
-                .putShort((short) (instance.path("advertIntervalMillis").asInt() / (version == 2 ? 1000 : 10)))
+                .putShort((short) (instance.path("advertisementIntervalMillis").asInt() / (version == 2 ? 1000 : 10)))
                 .putShort((short) 0)
                 .put(bytes(Router.VIP));
-        int pseudoHeader =
-                version == 2 ? 0 : sum(bytes(from.address())) + sum(bytes("224.0.0.18")) + 112 + advert.capacity();
-        return advert.putShort(6, (short) ~((pseudoHeader + sum(advert.array())) % 0xffff))
+        int pseudoHeader = version == 2
+                ? 0
+                : sum(bytes(from.address())) + sum(bytes("224.0.0.18")) + 112 + advertisement.capacity();
+        return advertisement
+                .putShort(6, (short) ~((pseudoHeader + sum(advertisement.array())) % 0xffff))
                 .array();
     }
 

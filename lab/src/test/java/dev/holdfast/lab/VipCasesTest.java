@@ -133,8 +133,8 @@ class VipCasesTest {
         startForDns(lab);
         up(a, file("ports_on_own_address"));
         Examples.shell(
-                b, "tar -cC engine/root . | docker import -c 'LABEL holdfast.address=" + ADDRESS + "' - labelled");
-        b.docker("run", "-d", "--publish=80:80", "--stop-signal=KILL", "labelled", "/bin/busybox", "httpd", "-f");
+                b, "tar -cC engine/root . | docker import -c 'LABEL holdfast.address=" + ADDRESS + "' - labeled");
+        b.docker("run", "-d", "--publish=80:80", "--stop-signal=KILL", "labeled", "/bin/busybox", "httpd", "-f");
         awaitStatus("Port 53 is not published at the VIP");
         awaitStatus("is inherited from its image");
         Await.holdsFor(

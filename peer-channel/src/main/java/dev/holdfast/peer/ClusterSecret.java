@@ -15,7 +15,7 @@ import javax.security.auth.x500.X500Principal;
 
 /**
  * The secret that all agents of a cluster share, which users know as the "token". The proofs in the TLS certificates
- * and the key that signs VRRP adverts are derived from it. The secret must be random, because anybody who can
+ * and the key that signs VRRP advertisements are derived from it. The secret must be random, because anybody who can
  * connect to an agent can test guesses offline.
  */
 public final class ClusterSecret {
@@ -81,16 +81,16 @@ public final class ClusterSecret {
         return token;
     }
 
-    /** Returns the HMAC key that signs VRRP adverts. It is independent of the TLS keys. */
-    public byte[] advertKey() {
+    /** Returns the HMAC key that signs VRRP advertisements. It is independent of the TLS keys. */
+    public byte[] advertisementKey() {
         return derive("advert key, 1", MIN_LENGTH);
     }
 
     /**
-     * Returns the id of the {@link #advertKey}, from 1 to 255. The id is derived from the secret and not from its
+     * Returns the id of the {@link #advertisementKey}, from 1 to 255. The id is derived from the secret and not from its
      * position in the configuration, because hosts may list their secrets in any order.
      */
-    public int advertKeyId() {
+    public int advertisementKeyId() {
         return 1 + Byte.toUnsignedInt(derive("advert key id, 1", 1)[0]) % 255;
     }
 

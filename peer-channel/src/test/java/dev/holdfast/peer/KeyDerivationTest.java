@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Freezes the keys that are derived from a cluster's token. Hosts are upgraded one at a time. If a new version derived
- * other keys, old and new hosts would reject each other's certificates and VRRP adverts, and the cluster would split.
+ * other keys, old and new hosts would reject each other's certificates and VRRP advertisements, and the cluster would split.
  *
  * <p>The expected values were computed with an independent implementation of HKDF. Never update them.
  */
@@ -32,10 +32,10 @@ class KeyDerivationTest {
     }
 
     @Test
-    void derivesKnownAdvertKey() {
-        assertThat(HexFormat.of().formatHex(SECRET.advertKey()))
+    void derivesKnownAdvertisementKey() {
+        assertThat(HexFormat.of().formatHex(SECRET.advertisementKey()))
                 .isEqualTo("08f34ddaf60bd8e109fed134d16c38ffc3c2408e5258b9e9793377e7226cc4c5");
-        assertThat(SECRET.advertKeyId()).isEqualTo(183);
+        assertThat(SECRET.advertisementKeyId()).isEqualTo(183);
     }
 
     /** A server recognizes real agents by this TLS server name during a connection flood. */

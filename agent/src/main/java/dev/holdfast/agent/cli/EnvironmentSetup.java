@@ -18,7 +18,7 @@ import dev.holdfast.keepalived.ConfigLoader;
 import dev.holdfast.peer.ClusterSecret;
 import dev.holdfast.swarm.core.config.HealMode;
 import dev.holdfast.swarm.host.StateDirectory;
-import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
+import dev.holdfast.vrrp.engine.advertisement.ObservedAdvertisement;
 import dev.holdfast.vrrp.engine.host.InterfaceInfo;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
@@ -181,7 +181,7 @@ record EnvironmentSetup(Output output, Path file, Map<String, String> environmen
         } catch (InitRefusedException e) {
             // These two refusals mean that a Holdfast cluster seems to own the VIP, so this host joins it (case 2). Any
             // other refusal is a real error.
-            if (e.refusal() != InitRefusal.CLUSTER_RUNS && e.refusal() != InitRefusal.ADVERTS_SIGNED) {
+            if (e.refusal() != InitRefusal.CLUSTER_RUNS && e.refusal() != InitRefusal.ADVERTISEMENTS_SIGNED) {
                 throw e;
             }
             join(vip.address(), nic, priority, secret);
@@ -263,11 +263,11 @@ record EnvironmentSetup(Output output, Path file, Map<String, String> environmen
      * because another host might see different routers and choose a different ID.
      */
     private static void requireUnused(int id, InitWizard.VipLocation location) throws InitRefusedException {
-        for (ObservedAdvert advert : location.adverts()) {
-            if (location.master().isEmpty() && advert.virtualRouterId() == id) {
+        for (ObservedAdvertisement advertisement : location.advertisements()) {
+            if (location.master().isEmpty() && advertisement.virtualRouterId() == id) {
                 throw new InitRefusedException(
                         InitRefusal.ID_TAKEN,
-                        advert.source() + " already uses virtual router ID " + id + " for other addresses. Set "
+                        advertisement.source() + " already uses virtual router ID " + id + " for other addresses. Set "
                                 + Variable.VIRTUAL_ROUTER_ID
                                 + " to a different number from 1 to 255, the same on all hosts");
             }

@@ -115,7 +115,7 @@ record HealNowCommand(Output output) implements Subcommand {
                         + " fix that, run: sudo systemctl restart docker";
             }
             case FAILURE -> "the forced recovery failed: " + outcome.detail();
-            case CANCELLED -> "the forced recovery was canceled: " + outcome.detail();
+            case CANCELED -> "the forced recovery was canceled: " + outcome.detail();
             case RUNNING, UNKNOWN, INCOMPLETE ->
                 "the result of the forced recovery is unknown; to check, run: holdfast status";
         };

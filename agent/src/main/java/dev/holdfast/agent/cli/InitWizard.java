@@ -9,7 +9,7 @@ import dev.holdfast.agent.cluster.survey.VipScan;
 import dev.holdfast.config.loader.ConfigHostChecks.Host;
 import dev.holdfast.config.loader.EffectiveSettings;
 import dev.holdfast.swarm.host.DefaultGateway;
-import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
+import dev.holdfast.vrrp.engine.advertisement.ObservedAdvertisement;
 import dev.holdfast.vrrp.engine.host.InterfaceInfo;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.net.IpAddress;
@@ -41,11 +41,14 @@ record InitWizard(Output output, ParseResult parsed, HostSurvey host) {
     /**
      * The VIP and what was found on its network.
      *
-     * @param adverts the advertisements received on the interface
+     * @param advertisements the advertisements received on the interface
      * @param master the advertisement of the MASTER to join; empty if no host owns the VIP
      */
     record VipLocation(
-            VipAddress vip, InterfaceInfo nic, Set<ObservedAdvert> adverts, Optional<ObservedAdvert> master) {}
+            VipAddress vip,
+            InterfaceInfo nic,
+            Set<ObservedAdvertisement> advertisements,
+            Optional<ObservedAdvertisement> master) {}
 
     /**
      * Determines the VIP and its interface, and scans the network for a current MASTER. An interactive
@@ -63,20 +66,20 @@ record InitWizard(Output output, ParseResult parsed, HostSurvey host) {
                 output.err().println("Listening for other VRRP routers on " + nic.name() + " for 3 s...");
                 output.err().flush();
             }
-            Set<ObservedAdvert> adverts = Set.of();
+            Set<ObservedAdvertisement> advertisements = Set.of();
             try {
                 VipScan scan = host.scanForVip(vip.address(), nic);
-                adverts = scan.adverts();
-                Optional<ObservedAdvert> master =
+                advertisements = scan.advertisements();
+                Optional<ObservedAdvertisement> master =
                         scan.findMasterToJoin(vip.address(), id, parsed.hasMatchedOption("--peers"));
                 if (master.isPresent()) {
                     VipScan.requireSafeAddresses(master.get(), vip.address(), host);
                 }
-                return new VipLocation(vip, nic, adverts, master);
+                return new VipLocation(vip, nic, advertisements, master);
             } catch (InitRefusedException e) {
                 if (force) {
                     output.err().println("warning: " + e.getMessage());
-                    return new VipLocation(vip, nic, adverts, Optional.empty());
+                    return new VipLocation(vip, nic, advertisements, Optional.empty());
                 }
                 // If a Holdfast cluster owns the VIP, the user needs "holdfast join" rather than a different address.
                 boolean shouldJoinInstead = e.refusal() == InitRefusal.CLUSTER_RUNS;
@@ -91,7 +94,7 @@ record InitWizard(Output output, ParseResult parsed, HostSurvey host) {
 
     /** Determines the remaining VRRP settings, copying them from the current MASTER if there is one. */
     InitConfigFile collectSettings(VipLocation location) throws InitRefusedException {
-        Optional<ObservedAdvert> master = location.master();
+        Optional<ObservedAdvertisement> master = location.master();
         String address = location.vip().address().toString();
         if (master.isPresent()) {
             output.err()
@@ -114,7 +117,7 @@ record InitWizard(Output output, ParseResult parsed, HostSurvey host) {
                 location.nic().name(),
                 Host.isWireless(location.nic().name()),
                 id,
-                master.map(ObservedAdvert::settings).orElse(ObservedAdvert.Settings.USUAL),
+                master.map(ObservedAdvertisement::settings).orElse(ObservedAdvertisement.Settings.USUAL),
                 priorities,
                 peers,
                 unicast,
@@ -144,7 +147,7 @@ record InitWizard(Output output, ParseResult parsed, HostSurvey host) {
         return optionOrPrompt("--interface", "Network interface", defaultName, this::requireInterface);
     }
 
-    private static boolean isUnicast(Optional<ObservedAdvert> master) {
+    private static boolean isUnicast(Optional<ObservedAdvertisement> master) {
         return master.filter(router -> router.settings().unicast()).isPresent();
     }
 
@@ -181,7 +184,7 @@ record InitWizard(Output output, ParseResult parsed, HostSurvey host) {
     /** Returns the peers that the user names, which must include the MASTER. */
     private List<IpAddress> choosePeersOfUnicastMaster(VipLocation location) throws InitRefusedException {
         IpFamily family = location.vip().address().family();
-        ObservedAdvert master = location.master().orElseThrow();
+        ObservedAdvertisement master = location.master().orElseThrow();
         if (!parsed.hasMatchedOption("--peers") && !isInteractive()) {
             throw new InitRefusedException(
                     InitRefusal.PEERS_UNKNOWN,
@@ -246,12 +249,12 @@ record InitWizard(Output output, ParseResult parsed, HostSurvey host) {
         int id = optionOrPrompt(
                 "--virtual-router-id",
                 "Virtual router ID",
-                Optional.of(String.valueOf(InitDefaults.findUnusedRouterId(location.adverts()))),
+                Optional.of(String.valueOf(InitDefaults.findUnusedRouterId(location.advertisements()))),
                 InitWizard::parseRouterId);
-        for (ObservedAdvert advert : location.adverts()) {
-            if (advert.virtualRouterId() == id) {
+        for (ObservedAdvertisement advertisement : location.advertisements()) {
+            if (advertisement.virtualRouterId() == id) {
                 output.err()
-                        .println("warning: " + advert.source() + " already uses virtual router ID " + id + " on "
+                        .println("warning: " + advertisement.source() + " already uses virtual router ID " + id + " on "
                                 + location.nic().name() + " for other addresses");
                 break;
             }

@@ -4,7 +4,7 @@ import dev.holdfast.agent.api.control.RunDir;
 import dev.holdfast.agent.cli.init.ConfigDraft;
 import dev.holdfast.agent.cli.init.JoinClient;
 import dev.holdfast.agent.cli.init.JoinPlan;
-import dev.holdfast.agent.cluster.peers.ClusterAdverts;
+import dev.holdfast.agent.cluster.peers.ClusterAdvertisements;
 import dev.holdfast.agent.cluster.survey.HostSurvey;
 import dev.holdfast.agent.cluster.survey.InitRefusedException;
 import dev.holdfast.agent.cluster.survey.InitRefusedException.InitRefusal;
@@ -180,11 +180,11 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
             addMembershipSettings(draft, baseConfig, name, secret, plan);
             LoadedConfig checked = draft.check();
             output.printWarnings(ConfigDraft.warnings(checked));
-            Member.Details details = ClusterAdverts.describeLocalHost(
+            Member.Details details = ClusterAdvertisements.describeLocalHost(
                     checked.config(),
                     host.interfaces(),
                     /* extraAddresses= */ List.of(),
-                    requiresSignedAdverts(cluster.members()));
+                    requiresSignedAdvertisements(cluster.members()));
             if (details.addresses().isEmpty() && !keepSettings) {
                 throw new InitRefusedException(
                         InitRefusal.NO_LINK,
@@ -221,12 +221,12 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
             draft.setSecret(secret);
         }
         draft.set("peers.seeds", plan.seeds(name));
-        if (baseConfig.peers().signAdverts() != HoldfastConfig.SignAdverts.NEVER) {
-            draft.set("peers.sign-adverts", requiresSignedAdverts(plan.members()) ? "always" : "auto");
+        if (baseConfig.peers().signAdvertisements() != HoldfastConfig.SignAdvertisements.NEVER) {
+            draft.set("peers.sign-adverts", requiresSignedAdvertisements(plan.members()) ? "always" : "auto");
         }
     }
 
-    private static boolean requiresSignedAdverts(MemberList members) {
+    private static boolean requiresSignedAdvertisements(MemberList members) {
         return members.signing() == MemberList.Signing.REQUIRED;
     }
 
@@ -259,7 +259,7 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
                     .println("warning: this host has no alert URL, so it cannot send"
                             + " notifications. To set one for all hosts, run: sudo holdfast set alerts URL");
         }
-        if (!requiresSignedAdverts(members)) {
+        if (!requiresSignedAdvertisements(members)) {
             output.out()
                     .println("VRRP advertisements are not signed yet. After the"
                             + " last host has joined, run: sudo holdfast sign");

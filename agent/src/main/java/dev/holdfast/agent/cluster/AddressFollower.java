@@ -168,7 +168,7 @@ public final class AddressFollower {
                 fitnessChanged = true;
                 logFitnessChange(instance, previous, current);
             }
-            applyHandOver(managed.address(), instance, previous, current);
+            applyHandover(managed.address(), instance, previous, current);
         }
         if (fitnessChanged) {
             publishPriorities();
@@ -187,8 +187,8 @@ public final class AddressFollower {
     }
 
     /** Hands the VIP over if the reconciler requests it, and allows preemption again once this host is fit. */
-    private void applyHandOver(String address, String instance, Optional<Assessment> previous, Assessment current) {
-        if (requestsNewHandOver(previous, current)) {
+    private void applyHandover(String address, String instance, Optional<Assessment> previous, Assessment current) {
+        if (requestsNewHandover(previous, current)) {
             handedOver.add(address);
             var _ = engine.handOver(Optional.of(instance));
         } else if (current.fitness() == Fitness.FIT && handedOver.contains(address)) {
@@ -197,11 +197,11 @@ public final class AddressFollower {
         }
     }
 
-    /** The reconciler requests a handover by setting a new {@link Assessment#lastHandOver} time. */
-    private static boolean requestsNewHandOver(Optional<Assessment> previous, Assessment current) {
-        return current.lastHandOver().isPresent()
+    /** The reconciler requests a handover by setting a new {@link Assessment#lastHandover} time. */
+    private static boolean requestsNewHandover(Optional<Assessment> previous, Assessment current) {
+        return current.lastHandover().isPresent()
                 && (previous.isEmpty()
-                        || !current.lastHandOver().equals(previous.get().lastHandOver()));
+                        || !current.lastHandover().equals(previous.get().lastHandover()));
     }
 
     /** Logs when another host starts or stops being the better choice for a VIP. */

@@ -1,6 +1,6 @@
 package dev.holdfast.agent.cluster;
 
-import dev.holdfast.agent.cluster.peers.ClusterAdverts;
+import dev.holdfast.agent.cluster.peers.ClusterAdvertisements;
 import dev.holdfast.agent.cluster.peers.ClusterIdentity;
 import dev.holdfast.agent.cluster.peers.LocalMember;
 import dev.holdfast.agent.cluster.peers.Membership;
@@ -62,7 +62,7 @@ public final class ClusterVrrpBridge implements LocalMember {
     private final Supplier<Optional<Reconciler>> reconciler;
     private final AddressFollower addressFollower;
     private final Membership membership;
-    private final AdvertSenders advertSenders;
+    private final AdvertisementSenders advertisementSenders;
     private HoldfastConfig config;
     private boolean maintenance;
 
@@ -91,7 +91,7 @@ public final class ClusterVrrpBridge implements LocalMember {
             Path stateDir) {
         this.addressFollower = addressFollower;
         this.engine = engine;
-        this.advertSenders = new AdvertSenders(engine, ENGINE_TIMEOUT);
+        this.advertisementSenders = new AdvertisementSenders(engine, ENGINE_TIMEOUT);
         this.config = config;
         this.configFile = configFile;
         this.reconciler = reconciler;
@@ -107,7 +107,7 @@ public final class ClusterVrrpBridge implements LocalMember {
         MemberList list =
                 newConfig.peers().isEnabled() ? membership.loadFor(ClusterIdentity.of(newConfig)) : MemberList.EMPTY;
         EngineSpec spec = newConfig.peers().isEnabled()
-                ? ClusterAdverts.engineSpec(newConfig, list)
+                ? ClusterAdvertisements.engineSpec(newConfig, list)
                 : newConfig.vrrp().engineSpec();
         List<AllowedAddress> serviceVips = list.allowedAddresses();
         List<InstanceSpec> serviceRouters =
@@ -174,8 +174,9 @@ public final class ClusterVrrpBridge implements LocalMember {
         extraAddresses.addAll(new PermanentAddresses(config, list).retainedAddresses(interfaces));
         // Use appliedList, so that this host reports that it signs only once its VRRP engine really does. As soon as
         // all members report that they sign, they reject unsigned advertisements.
-        boolean signsAdverts = ClusterAdverts.signingStage(config.peers(), appliedList) != MemberList.Signing.OFF;
-        return ClusterAdverts.describeLocalHost(config, interfaces, extraAddresses, signsAdverts);
+        boolean signsAdvertisements =
+                ClusterAdvertisements.signingStage(config.peers(), appliedList) != MemberList.Signing.OFF;
+        return ClusterAdvertisements.describeLocalHost(config, interfaces, extraAddresses, signsAdvertisements);
     }
 
     private boolean needsReconfiguration(MemberList list) {
@@ -183,7 +184,8 @@ public final class ClusterVrrpBridge implements LocalMember {
             return false;
         }
         boolean serviceVipsChanged = !list.allowedAddresses().equals(appliedList.allowedAddresses());
-        return serviceVipsChanged || !ClusterAdverts.engineSpec(config, list).equals(appliedSpec);
+        return serviceVipsChanged
+                || !ClusterAdvertisements.engineSpec(config, list).equals(appliedSpec);
     }
 
     private Optional<InetAddress> swarmNodeAddress() {
@@ -202,12 +204,12 @@ public final class ClusterVrrpBridge implements LocalMember {
 
     @Override
     public Set<InetAddress> masters() {
-        return advertSenders.masters();
+        return advertisementSenders.masters();
     }
 
     @Override
     public synchronized Set<InetAddress> signers() {
-        return advertSenders.signers(config.vrrp().specs());
+        return advertisementSenders.signers(config.vrrp().specs());
     }
 
     @Override

@@ -7,7 +7,7 @@ import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.swarm.core.address.AddressPolicy;
 import dev.holdfast.swarm.host.StateDirectory;
 import dev.holdfast.swarm.loop.Reconciler;
-import dev.holdfast.vrrp.engine.status.HandOverResult;
+import dev.holdfast.vrrp.engine.status.HandoverResult;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -129,7 +129,7 @@ public final class Maintenance {
         }
         List<String> stillMaster = engine.handOver(Optional.empty()).join().stream()
                 .filter(result -> result.state() == VrrpState.MASTER)
-                .map(HandOverResult::instance)
+                .map(HandoverResult::instance)
                 .toList();
         if (!stillMaster.isEmpty() && !force) {
             throw new ControlException(
@@ -137,7 +137,7 @@ public final class Maintenance {
                             + ", so maintenance mode was not enabled. Use --force to enable it anyway, which makes"
                             + " the VIP unreachable");
         }
-        peers.announceHandOver();
+        peers.announceHandover();
     }
 
     private void apply(boolean enabled) {

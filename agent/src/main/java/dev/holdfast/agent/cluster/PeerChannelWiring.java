@@ -1,6 +1,6 @@
 package dev.holdfast.agent.cluster;
 
-import dev.holdfast.agent.cluster.peers.ClusterAdverts;
+import dev.holdfast.agent.cluster.peers.ClusterAdvertisements;
 import dev.holdfast.agent.cluster.peers.Membership;
 import dev.holdfast.agent.cluster.peers.PeerMessenger;
 import dev.holdfast.agent.cluster.peers.PeerRequestRouter;
@@ -78,7 +78,8 @@ public final class PeerChannelWiring implements AutoCloseable {
     public void apply(HoldfastConfig config) {
         localName = config.node();
         List<InstanceSpec> specs = config.vrrp().specs();
-        messenger.apply(config.node(), config.peers(), unicastPeers(specs), ClusterAdverts.virtualAddresses(specs));
+        messenger.apply(
+                config.node(), config.peers(), unicastPeers(specs), ClusterAdvertisements.virtualAddresses(specs));
     }
 
     /** Returns the interface for sending requests to the other agents. */
@@ -86,9 +87,9 @@ public final class PeerChannelWiring implements AutoCloseable {
         return messenger;
     }
 
-    /** Tells the other agents that a handover was planned; see {@link PeerMessenger#announceHandOver}. */
-    public void announceHandOver() {
-        messenger.announceHandOver();
+    /** Tells the other agents that a handover was planned; see {@link PeerMessenger#announceHandover}. */
+    public void announceHandover() {
+        messenger.announceHandover();
     }
 
     /** Tells the other agents that this host has left maintenance mode. */

@@ -1,9 +1,9 @@
 package dev.holdfast.agent.cluster;
 
-import dev.holdfast.agent.cluster.peers.ClusterAdverts;
+import dev.holdfast.agent.cluster.peers.ClusterAdvertisements;
 import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.swarm.core.peer.MemberList;
-import dev.holdfast.vrrp.engine.advert.NetworkScan;
+import dev.holdfast.vrrp.engine.advertisement.NetworkScan;
 import dev.holdfast.vrrp.engine.host.InterfaceInfo;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.net.IpAddress;
@@ -21,7 +21,7 @@ record PermanentAddresses(HoldfastConfig config, MemberList list) {
     /** Lists this host's network interfaces, without the VIPs that it currently owns. */
     List<InterfaceInfo> scanInterfaces() {
         Set<InetAddress> configuredVips =
-                ClusterAdverts.virtualAddresses(config.vrrp().specs());
+                ClusterAdvertisements.virtualAddresses(config.vrrp().specs());
         List<InterfaceInfo> interfaces = new ArrayList<>();
         for (InterfaceInfo nic : NetworkScan.networkCards()) {
             List<VipAddress> permanent = nic.addresses().stream()

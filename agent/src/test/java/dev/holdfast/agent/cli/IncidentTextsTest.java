@@ -269,7 +269,7 @@ class IncidentTextsTest {
                 "it gets the label holdfast.essential=false",
                 () -> web.withLabel(SwarmService.ESSENTIAL_LABEL, "false"),
                 60);
-        finish("labelled-afterwards", "shop_web is not running");
+        finish("labeled-afterwards", "shop_web is not running");
     }
 
     @Test
@@ -318,10 +318,10 @@ class IncidentTextsTest {
     @Test
     void rejectedAdvertisementsRaiseOneCriticalAlert() throws IOException {
         start();
-        step("many strangers send adverts", () -> cluster.setStrayAdverts(true), 240);
+        step("many strangers send advertisements", () -> cluster.setStrayAdvertisements(true), 240);
         status(cube03);
-        step("they stop", () -> cluster.setStrayAdverts(false), 5);
-        finish("stray-adverts", "VRRP advertisements for 10.0.0.70 are being rejected");
+        step("they stop", () -> cluster.setStrayAdvertisements(false), 5);
+        finish("stray-advertisements", "VRRP advertisements for 10.0.0.70 are being rejected");
     }
 
     @Test

@@ -73,7 +73,7 @@ class ReferenceTest {
                 reasonsTable(InitRefusal.values(), InitRefusal::label, reason -> javadoc("agent", reason)));
         assertPage(
                 page,
-                "adverts",
+                "advertisements",
                 reasonsTable(RejectReason.values(), RejectReason::label, reason -> javadoc("vrrp-core", reason)));
         assertPage(page, "peers", reasonsTable(PeerRefusal.values(), PeerRefusal::label, PeerRefusal::text));
     }

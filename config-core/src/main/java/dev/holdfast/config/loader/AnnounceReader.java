@@ -5,7 +5,7 @@ import java.time.Duration;
 
 /**
  * Reads the {@code announce} section of a VRRP instance, which controls the gratuitous ARP packets and IPv6
- * neighbour advertisements that a MASTER sends so that the network learns where the virtual addresses are.
+ * neighbor advertisements that a MASTER sends so that the network learns where the virtual addresses are.
  */
 final class AnnounceReader {
     private static final ValueType<Integer> COUNT = ValueType.integer(1, AnnounceSpec.MAX_REPEAT);

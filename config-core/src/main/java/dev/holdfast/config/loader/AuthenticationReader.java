@@ -17,7 +17,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Reads the {@code authentication} section of a VRRP instance for {@link InstanceReader}. Adverts (VRRP's
+ * Reads the {@code authentication} section of a VRRP instance for {@link InstanceReader}. Advertisements (VRRP's
  * heartbeat packets) can carry a plain-text password or an HMAC signature. Error messages never include a
  * password or a key.
  */
@@ -64,8 +64,8 @@ final class AuthenticationReader {
         MONOTONIC
     }
 
-    /** Reads the section. The advert interval determines the default of the anti-replay time window. */
-    AuthSettings read(HoconSection section, VrrpVersion version, Duration advertInterval) {
+    /** Reads the section. The advertisement interval determines the default of the anti-replay time window. */
+    AuthSettings read(HoconSection section, VrrpVersion version, Duration advertisementInterval) {
         Type type = section.readOptional("type", ValueType.oneOf(Type.class)).orElse(inferType(section));
         Optional<String> password =
                 section.readOptional("password", ACCEPTED_PASSWORD, AuthenticationReader::validatePassword);
@@ -74,7 +74,7 @@ final class AuthenticationReader {
                 .orElse(keys.isEmpty() ? 1 : keys.getFirst().id());
         HmacMode mode = section.read("mode", ValueType.oneOf(HmacMode.class));
         AntiReplay antiReplay = section.read("anti-replay", ValueType.oneOf(AntiReplay.class));
-        Duration defaultWindow = Duration.ofSeconds(HmacSettings.defaultWindowSeconds(advertInterval.toNanos()));
+        Duration defaultWindow = Duration.ofSeconds(HmacSettings.defaultWindowSeconds(advertisementInterval.toNanos()));
         Duration window = section.readOptional("time-window", TIME_WINDOW).orElse(defaultWindow);
         section.rejectUnknownKeys();
         return switch (type) {

@@ -54,7 +54,7 @@ public final class HoconLoader {
 
     private static final int MAX_PARSER_MESSAGE_LENGTH = 200;
 
-    // A syntax error is checked for secrets in its own line and in this many neighbouring lines.
+    // A syntax error is checked for secrets in its own line and in this many neighboring lines.
     private static final int LINES_BEFORE_ERROR = 2;
     private static final int LINES_AFTER_ERROR = 1;
 

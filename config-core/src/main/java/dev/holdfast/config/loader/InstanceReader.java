@@ -37,17 +37,18 @@ import java.util.stream.Collectors;
  * It keeps state across instances, so each load needs a new reader.
  */
 final class InstanceReader {
-    // An advert (VRRP's heartbeat packet) counts its addresses in one byte. For IPv6, the MTU of 1500 bytes is the
+    // An advertisement (VRRP's heartbeat packet) counts its addresses in one byte. For IPv6, the MTU of 1500 bytes is
+    // the
     // tighter limit.
     private static final int MAX_IPV4_ADDRESSES = 255;
     private static final int MAX_IPV6_ADDRESSES = 90;
 
     private static final int MAX_ROUTER_ID = 255;
 
-    // Version 2 encodes the advert interval as 8 bits of seconds, version 3 as 12 bits of centiseconds.
-    private static final ValueType<Duration> V2_ADVERT_INTERVAL =
+    // Version 2 encodes the advertisement interval as 8 bits of seconds, version 3 as 12 bits of centiseconds.
+    private static final ValueType<Duration> V2_ADVERTISEMENT_INTERVAL =
             ValueType.durationInSteps(Duration.ofSeconds(1), Duration.ofSeconds(255), " (version 2: whole seconds)");
-    private static final ValueType<Duration> V3_ADVERT_INTERVAL =
+    private static final ValueType<Duration> V3_ADVERTISEMENT_INTERVAL =
             ValueType.durationInSteps(Duration.ofMillis(10), Duration.ofMillis(40_950), " (version 3)");
 
     private static final Duration MAX_PREEMPT_DELAY = Duration.ofSeconds(1000);
@@ -192,7 +193,7 @@ final class InstanceReader {
             if (distinctAddresses.add(vip.value())) {
                 claimAddress(vip, interfaceName, section);
             } else {
-                // Keep the duplicate: older keepalived versions compare the address count of an advert.
+                // Keep the duplicate: older keepalived versions compare the address count of an advertisement.
                 report.addWarning(
                         WarningReason.REPEATED,
                         vip.path(),
@@ -208,7 +209,8 @@ final class InstanceReader {
 
     private void readElectionSettings(HoconSection section, InstanceSpec.Builder builder) {
         boolean isVersion2 = builder.build().version() == VrrpVersion.V2;
-        builder.advertInterval(section.read("advert-interval", isVersion2 ? V2_ADVERT_INTERVAL : V3_ADVERT_INTERVAL));
+        builder.advertisementInterval(
+                section.read("advert-interval", isVersion2 ? V2_ADVERTISEMENT_INTERVAL : V3_ADVERTISEMENT_INTERVAL));
         VrrpState initialState =
                 section.read("initial-state", ValueType.oneOf(List.of(VrrpState.BACKUP, VrrpState.MASTER)));
         boolean preempt = section.read("preempt", ValueType.BOOLEAN);
@@ -228,7 +230,7 @@ final class InstanceReader {
     private static void readKernelSettings(HoconSection section, InstanceSpec.Builder builder) {
         InstanceSpec spec = builder.build();
         Duration automaticLifetime =
-                InstanceSpec.automaticVipLifetime(spec.version(), spec.priority(), spec.advertInterval());
+                InstanceSpec.automaticVipLifetime(spec.version(), spec.priority(), spec.advertisementInterval());
         builder.vipLifetime(readVipLifetime(section, automaticLifetime))
                 .routing(RoutingReader.read(section))
                 .promoteSecondaries(section.read("promote-secondaries", ValueType.BOOLEAN))
@@ -240,7 +242,7 @@ final class InstanceReader {
         Transport transport = transportReader.read(section, spec.family(), collectAddresses(spec));
         ProtocolOptionsReader.ProtocolOptions protocol = protocolReader.read(section);
         AuthenticationReader.AuthSettings auth = authenticationReader.read(
-                section.secretSection("authentication"), spec.version(), spec.advertInterval());
+                section.secretSection("authentication"), spec.version(), spec.advertisementInterval());
         if (protocol.checks().strict()) {
             protocolReader.checkStrict(section, spec, auth.password());
         }
@@ -250,14 +252,14 @@ final class InstanceReader {
         builder.transport(transport)
                 .rivals(protocol.rivals())
                 .receiveChecks(protocol.checks())
-                .downTimerAdverts(protocol.downTimerAdverts())
+                .downTimerAdvertisements(protocol.downTimerAdvertisements())
                 .v3ChecksumAsV2(protocol.v3ChecksumAsV2())
                 .authentication(auth.password())
                 .hmac(auth.hmac())
                 .announcements(AnnounceReader.read(section.section("announce")));
     }
 
-    /** Reports a fault if an earlier instance with the same router identity would receive the same adverts. */
+    /** Reports a fault if an earlier instance with the same router identity would receive the same advertisements. */
     private void checkRouterIdIsFree(HoconSection section, InstanceSpec spec, List<RouterUser> earlierUsers) {
         Optional<RouterUser> conflict = earlierUsers.stream()
                 .filter(other -> other.transport().meets(spec.transport()))

@@ -40,16 +40,18 @@ final class PeersReader {
         InetSocketAddress listen = peers.read("listen", SocketAddresses.ACCEPTED_LISTEN, SocketAddresses::parse);
         List<ClusterSecret> secrets = readSecrets(peers);
         List<InetSocketAddress> seeds = readSeeds(peers, listen.getPort(), virtualAddresses);
-        HoldfastConfig.SignAdverts signAdverts =
-                peers.read("sign-adverts", ValueType.oneOf(HoldfastConfig.SignAdverts.class));
-        if (!peers.has("secret") && signAdverts == HoldfastConfig.SignAdverts.ALWAYS) {
+        HoldfastConfig.SignAdvertisements signAdvertisements =
+                peers.read("sign-adverts", ValueType.oneOf(HoldfastConfig.SignAdvertisements.class));
+        if (!peers.has("secret") && signAdvertisements == HoldfastConfig.SignAdvertisements.ALWAYS) {
             report.addFault(
                     FaultReason.MISSING,
                     peers.path("secret"),
                     "secret { file = PATH }, which is needed to sign advertisements");
         }
-        long distinctKeyIds =
-                secrets.stream().map(ClusterSecret::advertKeyId).distinct().count();
+        long distinctKeyIds = secrets.stream()
+                .map(ClusterSecret::advertisementKeyId)
+                .distinct()
+                .count();
         if (distinctKeyIds < secrets.size()) {
             report.addFault(
                     FaultReason.CONFLICT,
@@ -58,7 +60,7 @@ final class PeersReader {
                             + " advertisements");
         }
         peers.rejectUnknownKeys();
-        return new PeersConfig(listen, secrets, seeds, signAdverts);
+        return new PeersConfig(listen, secrets, seeds, signAdvertisements);
     }
 
     /** Returns this agent's own secret, followed by the other secrets that it accepts during a rotation. */

@@ -10,7 +10,7 @@ import dev.holdfast.vrrp.wire.Authentication;
 
 /**
  * Reads the rarely used VRRP protocol options of an instance for {@link InstanceReader}. Most of them mirror
- * keepalived options about adverts (VRRP's heartbeat packets). Strict mode rejects settings that deviate from
+ * keepalived options about advertisements (VRRP's heartbeat packets). Strict mode rejects settings that deviate from
  * the RFCs.
  */
 final class ProtocolOptionsReader {
@@ -21,12 +21,13 @@ final class ProtocolOptionsReader {
     /**
      * The protocol options of an instance.
      *
-     * @param rivals how a MASTER responds to the adverts of another MASTER
-     * @param checks how received adverts are validated
-     * @param downTimerAdverts the number of missed adverts after which a BACKUP takes over
-     * @param v3ChecksumAsV2 whether the checksum of sent adverts omits the IP pseudo-header
+     * @param rivals how a MASTER responds to the advertisements of another MASTER
+     * @param checks how received advertisements are validated
+     * @param downTimerAdvertisements the number of missed advertisements after which a BACKUP takes over
+     * @param v3ChecksumAsV2 whether the checksum of sent advertisements omits the IP pseudo-header
      */
-    record ProtocolOptions(RivalPolicy rivals, ReceiveChecks checks, int downTimerAdverts, boolean v3ChecksumAsV2) {}
+    record ProtocolOptions(
+            RivalPolicy rivals, ReceiveChecks checks, int downTimerAdvertisements, boolean v3ChecksumAsV2) {}
 
     ProtocolOptionsReader(ConfigReport report) {
         this.report = report;
@@ -35,19 +36,20 @@ final class ProtocolOptionsReader {
     ProtocolOptions read(HoconSection section) {
         boolean strict = section.read("strict", ValueType.BOOLEAN);
         boolean skipAddressCheck = section.read("skip-check-adv-addr", ValueType.BOOLEAN);
-        boolean lowerPriorityNoAdvert = section.read("lower-prio-no-advert", ValueType.BOOLEAN);
-        // In the RFCs, a MASTER that receives a higher priority sends no final advert, so strict mode forbids one.
-        boolean higherPrioritySendAdvert = false;
+        boolean lowerPriorityNoAdvertisement = section.read("lower-prio-no-advert", ValueType.BOOLEAN);
+        // In the RFCs, a MASTER that receives a higher priority sends no final advertisement, so strict mode forbids
+        // one.
+        boolean higherPrioritySendAdvertisement = false;
         if (!strict) {
-            higherPrioritySendAdvert = section.read("higher-prio-send-advert", ValueType.BOOLEAN);
+            higherPrioritySendAdvertisement = section.read("higher-prio-send-advert", ValueType.BOOLEAN);
         } else if (section.readOptional("higher-prio-send-advert", ValueType.BOOLEAN)
                 .orElse(false)) {
             reportStrictViolation(section, "higher-prio-send-advert", "true", "false");
         }
         return new ProtocolOptions(
-                new RivalPolicy(lowerPriorityNoAdvert, higherPrioritySendAdvert),
+                new RivalPolicy(lowerPriorityNoAdvertisement, higherPrioritySendAdvertisement),
                 new ReceiveChecks(strict, skipAddressCheck),
-                section.read("down-timer-adverts", ValueType.integer(1, RouterSettings.MAX_DOWN_TIMER_ADVERTS)),
+                section.read("down-timer-adverts", ValueType.integer(1, RouterSettings.MAX_DOWN_TIMER_ADVERTISEMENTS)),
                 section.read("v3-checksum-as-v2", ValueType.BOOLEAN));
     }
 

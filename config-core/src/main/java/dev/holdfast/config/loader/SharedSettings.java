@@ -59,7 +59,7 @@ public final class SharedSettings {
     public static SharedSettings read(Path file, HoldfastConfig config) throws ConfigException {
         Config shared = parse(
                 ConfigFileReader.read(file), Optional.of(file.resolveSibling("")), ConfigResolveOptions.defaults());
-        if (config.peers().signAdverts() != HoldfastConfig.SignAdverts.NEVER) {
+        if (config.peers().signAdvertisements() != HoldfastConfig.SignAdvertisements.NEVER) {
             shared = shared.withoutPath("peers.sign-adverts");
         }
         for (InstanceConfig instance : config.vrrp().instances()) {

@@ -12,7 +12,7 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Reads the {@code multicast} or {@code unicast} section of a VRRP instance, which determines how its adverts
+ * Reads the {@code multicast} or {@code unicast} section of a VRRP instance, which determines how its advertisements
  * (VRRP's heartbeat packets) reach the other hosts. Multicast is the default.
  */
 final class TransportReader {

@@ -77,7 +77,7 @@ public record ConfigWarning(WarningReason reason, Position position, Optional<St
         SHELL_SCRIPT,
         /** This host has no such network interface at the moment. */
         INTERFACE_MISSING,
-        /** The interface is a port of a bridge or bond, so it receives neither adverts nor ARP. */
+        /** The interface is a port of a bridge or bond, so it receives neither advertisements nor ARP. */
         INTERFACE_IS_PORT,
         /** This host has no such address at the moment. */
         ADDRESS_MISSING,

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests the {@code announce} section, which configures gratuitous ARP and IPv6 neighbour advertisements. */
+/** Tests the {@code announce} section, which configures gratuitous ARP and IPv6 neighbor advertisements. */
 class AnnounceReaderTest {
     private static final HoconLoader LOADER = new HoconLoader(Map.of(), () -> "this-host");
 

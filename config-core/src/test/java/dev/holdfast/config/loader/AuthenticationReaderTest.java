@@ -62,7 +62,7 @@ class AuthenticationReaderTest {
         InstanceSpec spec = load("keys { 7 { secret = \"" + SECRET + "\" } }");
 
         assertThat(spec.authentication()).isEqualTo(new Authentication.None());
-        // The default time window of 9 seconds is three advert intervals.
+        // The default time window of 9 seconds is three advertisement intervals.
         assertThat(spec.hmac()).contains(new HmacSettings(List.of(HmacKey.parse(7, SECRET)), 7, HmacMode.ENFORCE, 9));
         assertThat(spec.toString()).doesNotContain(SECRET);
     }

@@ -103,7 +103,7 @@ class HoconLoaderTest {
     void readsInstancesOfFullConfig() throws ConfigException {
         InstanceSpec ipv4Instance = InstanceSpec.builder("VI_1", "eth0", 51)
                 .priority(150)
-                .advertInterval(Duration.ofSeconds(2))
+                .advertisementInterval(Duration.ofSeconds(2))
                 .initialState(VrrpState.MASTER)
                 .preemptDelay(Duration.ofSeconds(30))
                 .addresses(List.of(VipAddress.parse("10.0.0.70/24"), VipAddress.parse("10.0.0.71/32")))
@@ -118,7 +118,7 @@ class HoconLoaderTest {
         InstanceSpec ipv6Instance = InstanceSpec.builder("six", "eth0", 51)
                 .version(VrrpVersion.V3)
                 .family(IpFamily.IPV6)
-                .advertInterval(Duration.ofMillis(100))
+                .advertisementInterval(Duration.ofMillis(100))
                 .preempt(false)
                 .addresses(List.of(VipAddress.parse("fd00::70/64")))
                 .vipLifetime(Duration.ofSeconds(1))
@@ -244,7 +244,7 @@ class HoconLoaderTest {
                         PeersConfig::listen)
                 .returns(List.of(), PeersConfig::secrets)
                 .returns(List.of(), PeersConfig::seeds)
-                .returns(HoldfastConfig.SignAdverts.AUTO, PeersConfig::signAdverts);
+                .returns(HoldfastConfig.SignAdvertisements.AUTO, PeersConfig::signAdvertisements);
         assertThat(config.alerts()).isEqualTo(AlertsConfig.DISABLED);
         assertThat(config.local())
                 .isEqualTo(new LocalSettings(
@@ -275,7 +275,7 @@ class HoconLoaderTest {
         InstanceSpec spec = instance.spec();
         assertThat(spec.version()).isEqualTo(VrrpVersion.V2);
         assertThat(spec.priority()).isEqualTo(100);
-        assertThat(spec.advertInterval()).isEqualTo(Duration.ofSeconds(1));
+        assertThat(spec.advertisementInterval()).isEqualTo(Duration.ofSeconds(1));
         assertThat(spec.initialState()).isEqualTo(VrrpState.BACKUP);
         assertThat(spec.preempt()).isTrue();
         assertThat(spec.preemptDelay()).isZero();
@@ -475,7 +475,7 @@ class HoconLoaderTest {
     @CsvSource(delimiter = '|', textBlock = """
             prioritty = 1                | prioritty           | did you mean priority?
             virtual_router_id = 1        | virtual_router_id   | did you mean virtual-router-id?
-            adverts = 1                  | adverts             | interface, virtual-router-id
+            advertisements = 1                  | advertisements             | interface, virtual-router-id
             track { script = [] }        | track.script        | did you mean scripts?
             unicast { peer = [] }        | unicast.peer        | did you mean peers?
             notify { masters = [] }      | notify.masters      | did you mean master?
@@ -645,13 +645,13 @@ class HoconLoaderTest {
     @ParameterizedTest
     @CsvSource({"1s, 1000", "255s, 255000", "1m, 60000", "2000ms, 2000", "1.0s, 1000"})
     void acceptsWholeSecondsInVersion2(String text, long millis) throws ConfigException {
-        assertThat(spec("advert-interval = " + text).advertInterval()).isEqualTo(Duration.ofMillis(millis));
+        assertThat(spec("advert-interval = " + text).advertisementInterval()).isEqualTo(Duration.ofMillis(millis));
     }
 
     @ParameterizedTest
     @CsvSource({"10ms, 10", "0.01s, 10", "100ms, 100", "40.95s, 40950", "1 s, 1000"})
     void acceptsCentisecondsInVersion3(String text, long millis) throws ConfigException {
-        assertThat(spec("version = 3, advert-interval = " + text).advertInterval())
+        assertThat(spec("version = 3, advert-interval = " + text).advertisementInterval())
                 .isEqualTo(Duration.ofMillis(millis));
     }
 
@@ -663,7 +663,7 @@ class HoconLoaderTest {
                 .config();
 
         InstanceConfig instance = config.vrrp().instances().getFirst();
-        assertThat(instance.spec().advertInterval()).hasMillis(500);
+        assertThat(instance.spec().advertisementInterval()).hasMillis(500);
         assertThat(instance.spec().vipLifetime()).hasMinutes(2);
         assertThat(instance.hooks().any().getFirst().timeout()).contains(Duration.ofDays(1));
         assertThat(config.swarm().heal().hold()).hasSeconds(45);

@@ -122,14 +122,15 @@ class TransportReaderTest {
             """)
     void readsProtocolOptions(
             String settings,
-            boolean lowerPriorityNoAdvert,
-            boolean higherPrioritySendAdvert,
+            boolean lowerPriorityNoAdvertisement,
+            boolean higherPrioritySendAdvertisement,
             boolean strict,
             boolean skipAddressCheck)
             throws ConfigException {
         InstanceSpec spec = loadIpv4Instance(settings == null ? "" : "instances.VI_1 { " + settings + " }");
 
-        assertThat(spec.rivals()).isEqualTo(new RivalPolicy(lowerPriorityNoAdvert, higherPrioritySendAdvert));
+        assertThat(spec.rivals())
+                .isEqualTo(new RivalPolicy(lowerPriorityNoAdvertisement, higherPrioritySendAdvertisement));
         assertThat(spec.receiveChecks()).isEqualTo(new ReceiveChecks(strict, skipAddressCheck));
     }
 }

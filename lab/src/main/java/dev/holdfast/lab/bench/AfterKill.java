@@ -26,7 +26,7 @@ record AfterKill() implements Benchmark {
 
     @Override
     public String title() {
-        return "the VIP after SIGKILL of the MASTER, v2, 1 s adverts";
+        return "the VIP after SIGKILL of the MASTER, v2, 1 s advertisements";
     }
 
     @Override

@@ -17,7 +17,7 @@ record BusyCores() implements Benchmark {
 
     @Override
     public String title() {
-        return "a busy loop on every core, v3, 100 ms adverts";
+        return "a busy loop on every core, v3, 100 ms advertisements";
     }
 
     @Override

@@ -25,20 +25,20 @@ record Failover(int intervalMillis, boolean fresh) implements Benchmark {
 
     @Override
     public String key() {
-        return (fresh ? "first-take-over-" : "take-over-") + intervalMillis + "ms";
+        return (fresh ? "first-failover-" : "failover-") + intervalMillis + "ms";
     }
 
     @Override
     public String title() {
-        return "%s beyond Master_Down, v3, %d ms adverts"
+        return "%s beyond Master_Down, v3, %d ms advertisements"
                 .formatted(fresh ? "first failover after a start," : "failover", intervalMillis);
     }
 
     @Override
     public List<Metric> metrics() {
         List<Metric> metrics = new ArrayList<>();
-        for (String event : List.of("advert", "arp")) {
-            String label = event.equals("arp") ? "first ARP, " : "first advert, ";
+        for (String event : List.of("advertisement", "arp")) {
+            String label = event.equals("arp") ? "first ARP, " : "first advertisement, ";
             Goal notAbove = new Goal.RatioToKeepalived(1);
             metrics.add(new Metric(event + "-p50", label + "p50", "ms", notAbove));
             metrics.add(new Metric(
@@ -65,7 +65,7 @@ record Failover(int intervalMillis, boolean fresh) implements Benchmark {
         List<Trial> valid = trials.stream().filter(trial -> !trial.tooEarly()).toList();
         String note = early == 0 ? "" : early + " of " + trials.size() + " came before Master_Down, not counted";
         Map<String, Reading> readings = new HashMap<>();
-        readings.putAll(readings("advert", valid, Trial::advertMillis, note));
+        readings.putAll(readings("advertisement", valid, Trial::advertisementMillis, note));
         readings.putAll(readings("arp", valid, Trial::arpMillis, note));
         return readings;
     }

@@ -17,12 +17,12 @@ record Handover() implements Benchmark {
 
     @Override
     public String key() {
-        return "hand-over";
+        return "handover";
     }
 
     @Override
     public String title() {
-        return "probes lost at 1 kHz when the MASTER is stopped gracefully, v2, 1 s adverts";
+        return "probes lost at 1 kHz when the MASTER is stopped gracefully, v2, 1 s advertisements";
     }
 
     @Override

@@ -24,7 +24,7 @@ record Memory() implements Benchmark {
 
     @Override
     public String title() {
-        return "resident memory, one instance, 1 s adverts, Holdfast with a Swarm and peers";
+        return "resident memory, one instance, 1 s advertisements, Holdfast with a Swarm and peers";
     }
 
     @Override

@@ -8,7 +8,7 @@ import java.time.Duration;
  * @param trials the number of failovers between the same two processes
  * @param freshTrials the number of failovers that each use newly started processes
  * @param handovers the number of planned handovers, which other benchmarks also use as their repetition count
- * @param load how long {@link ManyAdverts} measures
+ * @param load how long {@link ManyAdvertisements} measures
  * @param busy how long {@link BusyCores} keeps the CPUs busy
  * @param kills how often the MASTER is killed, or a service is updated or drained
  * @param starts how often the startup time is measured

@@ -3,7 +3,7 @@ package dev.holdfast.lab.bench;
 import dev.holdfast.lab.Await;
 import dev.holdfast.lab.Host;
 import dev.holdfast.lab.Sniffer;
-import dev.holdfast.lab.Sniffer.Advert;
+import dev.holdfast.lab.Sniffer.Advertisement;
 import dev.holdfast.lab.Sniffer.Arp;
 import dev.holdfast.vrrp.fsm.TimerMath;
 import dev.holdfast.vrrp.wire.VrrpVersion;
@@ -22,7 +22,7 @@ import java.util.Random;
  */
 final class SilentCut {
     private static final Duration LIMIT = Duration.ofSeconds(10);
-    private static final int QUIET_ADVERTS = 6;
+    private static final int QUIET_ADVERTISEMENTS = 6;
 
     private final Host master;
     private final Host successor;
@@ -46,24 +46,24 @@ final class SilentCut {
     /**
      * The result of one failover.
      *
-     * @param advertMillis the time from the expiry of Master_Down_Interval to the successor's first advertisement
+     * @param advertisementMillis the time from the expiry of Master_Down_Interval to the successor's first advertisement
      * @param arpMillis the time from the expiry of Master_Down_Interval to the successor's first gratuitous ARP
      */
-    record Trial(double advertMillis, double arpMillis) {
+    record Trial(double advertisementMillis, double arpMillis) {
         /** Returns whether the successor took over too early, because it was too busy to process an advertisement. */
         boolean tooEarly() {
-            return advertMillis < 0;
+            return advertisementMillis < 0;
         }
     }
 
     /** Waits until the MASTER has been the only sender for several advertisements. */
     void awaitQuiet() {
-        int from = sniffer.adverts().size();
-        Await.until(master + " alone to send adverts", LIMIT, () -> {
-            List<Advert> received = sniffer.advertsFrom(from);
-            return received.size() >= QUIET_ADVERTS
-                    && received.subList(received.size() - QUIET_ADVERTS, received.size()).stream()
-                            .allMatch(advert -> advert.source().equals(master.address()));
+        int from = sniffer.advertisements().size();
+        Await.until(master + " alone to send advertisements", LIMIT, () -> {
+            List<Advertisement> received = sniffer.advertisementsFrom(from);
+            return received.size() >= QUIET_ADVERTISEMENTS
+                    && received.subList(received.size() - QUIET_ADVERTISEMENTS, received.size()).stream()
+                            .allMatch(advertisement -> advertisement.source().equals(master.address()));
         });
     }
 
@@ -71,14 +71,15 @@ final class SilentCut {
     Trial run() {
         awaitQuiet();
         Pair.sleep(Duration.ofNanos(phases.nextLong(interval.toNanos())));
-        int adverts = sniffer.adverts().size();
+        int advertisements = sniffer.advertisements().size();
         int arps = sniffer.arps().size();
         master.link().cut();
-        Advert first = Await.value(
-                successor + " to send an advert",
+        Advertisement first = Await.value(
+                successor + " to send an advertisement",
                 LIMIT,
-                () -> sniffer.advertsFrom(adverts).stream()
-                        .filter(advert -> advert.source().equals(successor.address()) && advert.priority() > 0)
+                () -> sniffer.advertisementsFrom(advertisements).stream()
+                        .filter(advertisement ->
+                                advertisement.source().equals(successor.address()) && advertisement.priority() > 0)
                         .findFirst()
                         .orElse(null));
         Arp announced = Await.value(
@@ -91,9 +92,9 @@ final class SilentCut {
                         .findFirst()
                         .orElse(null));
         // The failover is due one Master_Down_Interval after the last advertisement that reached the successor.
-        Instant due = sniffer.advertsFrom(Math.max(0, adverts - QUIET_ADVERTS)).stream()
-                .filter(advert ->
-                        advert.source().equals(master.address()) && advert.at().isBefore(first.at()))
+        Instant due = sniffer.advertisementsFrom(Math.max(0, advertisements - QUIET_ADVERTISEMENTS)).stream()
+                .filter(advertisement -> advertisement.source().equals(master.address())
+                        && advertisement.at().isBefore(first.at()))
                 .reduce((_, later) -> later)
                 .orElseThrow()
                 .at()

@@ -23,7 +23,7 @@ record StartTogether(int intervalMillis) implements Benchmark {
 
     @Override
     public String title() {
-        return "255 instances started together, v3, " + intervalMillis + " ms adverts";
+        return "255 instances started together, v3, " + intervalMillis + " ms advertisements";
     }
 
     @Override

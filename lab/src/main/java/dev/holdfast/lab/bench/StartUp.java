@@ -22,7 +22,7 @@ record StartUp() implements Benchmark {
 
     @Override
     public String title() {
-        return "process start to first advert on the wire, priority 255, v3, 100 ms adverts";
+        return "process start to first advertisement on the wire, priority 255, v3, 100 ms advertisements";
     }
 
     @Override
@@ -39,16 +39,16 @@ record StartUp() implements Benchmark {
             Host host = lab.host("node");
             Sniffer sniffer = lab.sniff(host);
             for (int i = 0; i < plan.starts(); i++) {
-                int earlier = sniffer.adverts().size();
+                int earlier = sniffer.advertisements().size();
                 // The sniffer uses the same clock. The time includes setsid and nsenter, equally for both contenders.
                 Instant started = Instant.now();
                 Running running = contender.launch(
                         host, RouterConfig.one(3, 100, RouterConfig.OWNER).inCluster());
-                Sniffer.Advert first = Await.value(
-                        "the first advert",
+                Sniffer.Advertisement first = Await.value(
+                        "the first advertisement",
                         LIMIT,
-                        () -> sniffer.advertsFrom(earlier).stream()
-                                .filter(advert -> advert.at().isAfter(started))
+                        () -> sniffer.advertisementsFrom(earlier).stream()
+                                .filter(advertisement -> advertisement.at().isAfter(started))
                                 .findFirst()
                                 .orElse(null));
                 millis.add(Duration.between(started, first.at()).toNanos() / 1e6);

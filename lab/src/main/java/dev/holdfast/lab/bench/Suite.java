@@ -30,7 +30,7 @@ enum Suite {
                         new Failover(100, true),
                         new Failover(10, true),
                         new Handover(),
-                        new ManyAdverts(),
+                        new ManyAdvertisements(),
                         new StartTogether(1000),
                         new StartTogether(100),
                         new StartTogether(10),

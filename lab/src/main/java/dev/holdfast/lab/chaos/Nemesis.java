@@ -224,7 +224,7 @@ final class Nemesis {
     private Optional<Instant> findBegin(String action, List<String> hosts) {
         return cluster.operationsSince(lastFault, running(hosts)).stream()
                 .filter(entry ->
-                        entry.action().equals(action) && !entry.result().equals("cancelled"))
+                        entry.action().equals(action) && !entry.result().equals("canceled"))
                 .map(JournalEntry::begun)
                 .min(Instant::compareTo);
     }

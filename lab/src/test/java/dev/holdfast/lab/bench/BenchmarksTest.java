@@ -30,7 +30,8 @@ class BenchmarksTest {
         Map<String, Reading> readings = new Failover(100, false).measure(contender, SHORTEST);
 
         assertThat(readings.keySet())
-                .containsExactlyInAnyOrder("advert-p50", "advert-p99", "advert-max", "arp-p50", "arp-p99", "arp-max");
+                .containsExactlyInAnyOrder(
+                        "advertisement-p50", "advertisement-p99", "advertisement-max", "arp-p50", "arp-p99", "arp-max");
         assertThat(readings.values())
                 .allSatisfy(reading -> assertThat(reading.value().orElseThrow()).isBetween(0.0, 1000.0));
     }

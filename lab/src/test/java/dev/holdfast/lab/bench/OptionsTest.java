@@ -21,12 +21,12 @@ class OptionsTest {
 
     @Test
     void parsesAllOptions() {
-        Options options = Options.parse(List.of("vrrp", "--json", "out.json", "--only", "memory,hand-over", "--quick"));
+        Options options = Options.parse(List.of("vrrp", "--json", "out.json", "--only", "memory,handover", "--quick"));
         assertThat(options)
-                .isEqualTo(new Options(
-                        Suite.VRRP, true, Optional.of(Path.of("out.json")), List.of("memory", "hand-over")));
+                .isEqualTo(
+                        new Options(Suite.VRRP, true, Optional.of(Path.of("out.json")), List.of("memory", "handover")));
         assertThat(Suite.VRRP.benchmarks().stream().filter(options::wants).map(Benchmark::key))
-                .containsExactly("hand-over", "memory");
+                .containsExactly("handover", "memory");
     }
 
     @ParameterizedTest

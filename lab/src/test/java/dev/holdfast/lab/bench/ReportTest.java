@@ -27,7 +27,7 @@ class ReportTest {
             return List.of(
                     new Metric("p50", "p50", "ms", new Goal.RatioToKeepalived(1)),
                     new Metric("gone", "gone after", "s", new Goal.AtMost(4.5)),
-                    new Metric("wrong", "wrong take-overs", "", new Goal.AtMost(0)));
+                    new Metric("wrong", "wrong failovers", "", new Goal.AtMost(0)));
         }
 
         @Override
@@ -65,7 +65,7 @@ class ReportTest {
                 a figure whose title is longer than all its columns, and that must not widen them
                   p50, ms              0.500        1.25  0.400  not above keepalived's  met
                   gone after, s         4.02       never      -  at most 4.50            met
-                  wrong take-overs         1           0      -  0                       missed
+                  wrong failovers         1           0      -  0                       missed
 
                 given, gone after, keepalived: still there after 12 s
                 """);

@@ -77,7 +77,9 @@ final class HoldfastReader {
         all.put("interface", spec.interfaceName());
         all.put("virtual router id", String.valueOf(spec.virtualRouterId()));
         all.put("priority", String.valueOf(spec.priority()));
-        all.put("advert interval", String.valueOf(spec.advertInterval().toMillis()));
+        all.put(
+                "advertisement interval",
+                String.valueOf(spec.advertisementInterval().toMillis()));
         boolean owner = spec.priority() == 255;
         boolean master = spec.initialState() == VrrpState.MASTER;
         boolean preempts = spec.preempt() || master || owner;
@@ -112,7 +114,7 @@ final class HoldfastReader {
         all.put("excluded addresses", sorted(addresses(spec, spec.excludedAddresses())));
         all.put("routes", lines(spec.routing().routes()));
         all.put("rules", lines(spec.routing().rules()));
-        all.put("down timer adverts", String.valueOf(spec.downTimerAdverts()));
+        all.put("down timer advertisements", String.valueOf(spec.downTimerAdvertisements()));
         AnnounceSpec announcements = spec.announcements();
         all.put("announce repeat", String.valueOf(announcements.repeat()));
         all.put("announce delay", String.valueOf(announcements.delay().toSeconds()));
@@ -122,8 +124,8 @@ final class HoldfastReader {
         all.put(
                 "announce lower priority delay",
                 String.valueOf(announcements.lowerPriorityDelay().toSeconds()));
-        all.put("answers lower priority", String.valueOf(!spec.rivals().lowerPriorityNoAdvert()));
-        all.put("answers higher priority", String.valueOf(spec.rivals().higherPrioritySendAdvert()));
+        all.put("answers lower priority", String.valueOf(!spec.rivals().lowerPriorityNoAdvertisement()));
+        all.put("answers higher priority", String.valueOf(spec.rivals().higherPrioritySendAdvertisement()));
         all.put("promote secondaries", spec.promoteSecondaries() ? "enabled" : "disabled");
         all.put("tracks its interface", String.valueOf(spec.followsInterface()));
         all.put("skips known sender", String.valueOf(spec.receiveChecks().skipKnownSender()));

@@ -188,7 +188,7 @@ final class KeepalivedReader {
         all.put("interface", block.value("Interface").replaceFirst(".* on ([^,]+).*", "$1"));
         all.put("virtual router id", block.value("Virtual Router ID"));
         all.put("priority", block.value("Priority"));
-        all.put("advert interval", millis(block.value("Advert interval")));
+        all.put("advertisement interval", millis(block.value("Advert interval")));
         all.put("preempt", block.value("Preempt"));
         all.put(
                 "preempt delay",
@@ -245,7 +245,7 @@ final class KeepalivedReader {
                         block.items("Virtual Rules").stream()
                                 .map(KeepalivedReader::rule)
                                 .toList()));
-        all.put("down timer adverts", block.value("Down timer adverts"));
+        all.put("down timer advertisements", block.value("Down timer adverts"));
         all.put("announce repeat", block.value("Gratuitous ARP repeat"));
         all.put("announce delay", block.value("Gratuitous ARP delay"));
         all.put("announce refresh", block.value("Gratuitous ARP refresh"));

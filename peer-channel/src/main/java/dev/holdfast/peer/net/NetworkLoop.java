@@ -19,7 +19,7 @@ import java.util.function.Consumer;
 
 /**
  * The single Netty event loop for peer, HTTP and control connections, with helpers for its channels. VRRP has a
- * separate event loop, so that these connections cannot delay adverts. Code that may block must run on a virtual
+ * separate event loop, so that these connections cannot delay advertisements. Code that may block must run on a virtual
  * thread instead.
  */
 public final class NetworkLoop {

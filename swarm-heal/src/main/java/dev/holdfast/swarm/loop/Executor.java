@@ -83,7 +83,7 @@ final class Executor {
             watchdog = startWatchdogIfNeeded(admitted);
         } catch (IOException | RuntimeException e) {
             ActionHistory.Entry entry = newEntry(environment.random().nextLong(), admitted);
-            return end(entry, Result.CANCELLED, watchdogUnavailable(e).labeledExplanation());
+            return end(entry, Result.CANCELED, watchdogUnavailable(e).labeledExplanation());
         }
         try (watchdog) {
             long id = environment.random().nextLong();
@@ -91,10 +91,10 @@ final class Executor {
             // There is no running entry if the journal could not be written.
             ActionHistory.Entry entry = world.get().history().running().orElseGet(() -> newEntry(id, admitted));
             if (!(plan instanceof Plan.Act confirmed)) {
-                return end(entry, Result.CANCELLED, plan.labeledExplanation());
+                return end(entry, Result.CANCELED, plan.labeledExplanation());
             }
             if (isAgentStopping()) {
-                return end(entry, Result.CANCELLED, "the agent is stopping");
+                return end(entry, Result.CANCELED, "the agent is stopping");
             }
             return executeAndJournal(confirmed, entry);
         }

@@ -215,7 +215,7 @@ public final class HealRequests {
     private Plan decide(World current) {
         return current.transientState().operatorRequest() == OperatorRequest.HEAL
                 ? gate.decide(Rules.FORCE, current)
-                : new Plan.Refuse(Reason.OPERATOR_REQUEST_CANCELLED);
+                : new Plan.Refuse(Reason.OPERATOR_REQUEST_CANCELED);
     }
 
     /** Handles a MASTER's request to perform the recovery on its behalf. All other safety conditions still apply. */

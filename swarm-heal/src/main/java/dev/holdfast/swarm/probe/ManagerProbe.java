@@ -83,9 +83,9 @@ public interface ManagerProbe {
      * without a leader.
      *
      * @param hostProbe tests whether a host responds to ARP or ICMP within about two seconds
-     * @param advertSenders supplies the result of {@link #competingRouters}
+     * @param advertisementSenders supplies the result of {@link #competingRouters}
      */
-    record TcpManagerProbe(Predicate<InetAddress> hostProbe, Supplier<List<InetAddress>> advertSenders)
+    record TcpManagerProbe(Predicate<InetAddress> hostProbe, Supplier<List<InetAddress>> advertisementSenders)
             implements ManagerProbe {
 
         /** The connect timeout. It allows for one lost SYN, which the kernel retransmits after a second. */
@@ -116,7 +116,7 @@ public interface ManagerProbe {
 
         @Override
         public List<InetAddress> competingRouters() {
-            return advertSenders.get();
+            return advertisementSenders.get();
         }
 
         @Override

@@ -82,7 +82,7 @@ class JournalFormatTest {
                         Result.UNKNOWN, // written as RUNNING
                         Result.SUCCESS,
                         Result.FAILURE,
-                        Result.CANCELLED,
+                        Result.CANCELED,
                         Result.UNKNOWN,
                         Result.INCOMPLETE,
                         Result.UNKNOWN); // written by amend, while still running

@@ -83,7 +83,7 @@ class JournalTest {
         ActionHistory.Entry crashed =
                 unfinished.end(Result.UNKNOWN, "the agent stopped before the action finished", clock.timestamp());
         // A canceled operation does not count as executed.
-        journal.end(journal.begin(3, DEMOTION), Result.CANCELLED, "");
+        journal.end(journal.begin(3, DEMOTION), Result.CANCELED, "");
         clock.advance(Duration.ofSeconds(5));
         assertThat(readEntries()).containsExactly(failed, crashed);
     }

@@ -116,7 +116,7 @@ class HealRequestsAndEpochsTest {
                     ? SwarmFixtures.hasLeader(/* count= */ 2, /* leader= */ 2)
                     : SwarmFixtures.noLeader(/* count= */ 2);
         };
-        assertThat(healNow().entry().orElseThrow().result()).isEqualTo(Result.CANCELLED);
+        assertThat(healNow().entry().orElseThrow().result()).isEqualTo(Result.CANCELED);
         assertThat(fixture.forceRequests).isEmpty();
     }
 

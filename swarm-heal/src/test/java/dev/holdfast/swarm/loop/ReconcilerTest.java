@@ -148,7 +148,7 @@ class ReconcilerTest {
         fixture.loseLeader().runSeconds(300);
         assertThat(Thread.interrupted()).isEqualTo(event == LateEvent.AGENT_STOPPED);
         assertThat(fixture.forceRequests).isEmpty();
-        assertThat(journalText()).contains("\"result\":\"cancelled\"");
+        assertThat(journalText()).contains("\"result\":\"canceled\"");
         assertThat(fixture.restart().runSeconds(1).forceResults()).isEmpty();
     }
 
@@ -561,7 +561,7 @@ class ReconcilerTest {
         fixture.runSeconds(20).loseLeader().runSeconds(120);
         assertThat(fixture.forceRequests).isEmpty();
         assertThat(fixture.reconciler.world().history().entries().getLast()).satisfies(force -> {
-            assertThat(force.result()).isEqualTo(Result.CANCELLED);
+            assertThat(force.result()).isEqualTo(Result.CANCELED);
             assertThat(force.message()).contains("no-pin-watchdog");
         });
         fixture.stubs.put("startDataWatchdog", workingWatchdog);

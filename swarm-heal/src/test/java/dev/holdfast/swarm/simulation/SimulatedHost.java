@@ -58,7 +58,7 @@ final class SimulatedHost {
     boolean hasHealRequest;
 
     /** For each VIP, when the VRRP takeover timer was last reset. */
-    final long[] lastAdvertAt;
+    final long[] lastAdvertisementAt;
 
     /** The indexes of the VIPs that this host owns, as a bit set. */
     int heldAddresses;
@@ -98,7 +98,7 @@ final class SimulatedHost {
         this.name = "host" + id;
         this.address = "10.0.0." + id;
         this.random = random;
-        this.lastAdvertAt = new long[simulation.scenario.addresses().size()];
+        this.lastAdvertisementAt = new long[simulation.scenario.addresses().size()];
         // The monotonic clock starts near Long.MAX_VALUE, so that it overflows in many scenarios.
         this.originNanos =
                 Long.MAX_VALUE - random.nextLong(Duration.ofMinutes(50).toNanos());
@@ -201,7 +201,7 @@ final class SimulatedHost {
         if (has(Fault.Kind.POWER_OFF) || has(Fault.Kind.AGENT_DOWN)) {
             killAgent();
         } else if (process == null) {
-            Arrays.fill(lastAdvertAt, simulation.time.now());
+            Arrays.fill(lastAdvertisementAt, simulation.time.now());
             process = new AgentProcess(this);
             process.startAgent();
             process.pauseUntil(pausedUntil);

@@ -32,22 +32,23 @@ final class SimulatedVrrp {
         long now = simulation.time.now();
         if (!host.isAgentRunning()) {
             // The takeover timer only runs while the agent does. A paused host keeps its VIPs.
-            host.lastAdvertAt[addressIndex] = now;
+            host.lastAdvertisementAt[addressIndex] = now;
             return;
         }
         Scenario.Address address = simulation.scenario.addresses().get(addressIndex);
         boolean hasCarrier = simulation.networks.hasCarrier(address.network(), host.id);
-        boolean timerExpired = now - host.lastAdvertAt[addressIndex] >= TAKE_OVER_DELAY_MILLIS;
+        boolean timerExpired = now - host.lastAdvertisementAt[addressIndex] >= TAKE_OVER_DELAY_MILLIS;
         boolean startOfRun = now == 0;
-        if (!hasCarrier || receivesHigherPriorityAdvert(host, addressIndex, address)) {
-            host.lastAdvertAt[addressIndex] = now;
+        if (!hasCarrier || receivesHigherPriorityAdvertisement(host, addressIndex, address)) {
+            host.lastAdvertisementAt[addressIndex] = now;
             host.heldAddresses = Bits.without(host.heldAddresses, addressIndex);
         } else if (timerExpired || startOfRun) {
             host.heldAddresses |= Bits.of(addressIndex);
         }
     }
 
-    private boolean receivesHigherPriorityAdvert(SimulatedHost host, int addressIndex, Scenario.Address address) {
+    private boolean receivesHigherPriorityAdvertisement(
+            SimulatedHost host, int addressIndex, Scenario.Address address) {
         for (SimulatedHost other : simulation.hosts) {
             if (Bits.contains(other.heldAddresses, addressIndex)
                     && other.isAgentRunning()

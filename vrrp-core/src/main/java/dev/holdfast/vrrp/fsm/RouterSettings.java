@@ -10,40 +10,40 @@ import dev.holdfast.vrrp.wire.VrrpVersion;
  * @param version the protocol's version; IPv6 implies 3
  * @param source the address that its advertisements come from, which breaks a tie between equal priorities
  * @param priority 1..255; 255 is the owner of the addresses
- * @param advertIntervalNanos version 2: whole seconds, 1..255; version 3: 10 ms..40.95 s in steps of 10 ms
+ * @param advertisementIntervalNanos version 2: whole seconds, 1..255; version 3: 10 ms..40.95 s in steps of 10 ms
  * @param preempt whether a higher priority takes the role from a running MASTER; see {@link #preempts(int)}
  * @param preemptDelayNanos how long to leave the role with a running MASTER before that, 0..1000 s
  * @param initialState BACKUP or MASTER. As in keepalived, MASTER only marks the preferred holder: {@code preempt =
  *     false} and the delay don't apply to it. Every router except an owner first listens for Master_Down_Interval, so
  *     that a returning host hears the current MASTER before it takes over
- * @param lowerPriorityNoAdvert keepalived's {@code lower_prio_no_advert}: a MASTER does not answer an advert that loses
+ * @param lowerPriorityNoAdvertisement keepalived's {@code lower_prio_no_advert}: a MASTER does not answer an advertisement that loses
  *     against it; the rival hears the next periodic one. It still announces its addresses. False is what RFC 9568
  *     section 6.4.3 asks for
- * @param higherPrioritySendAdvert keepalived's {@code higher_prio_send_advert}: as MASTER answer an advert that wins
+ * @param higherPrioritySendAdvertisement keepalived's {@code higher_prio_send_advert}: as MASTER answer an advertisement that wins
  *     with a last one before becoming BACKUP. It makes the other MASTER announce its addresses again, so that the
- *     neighbours don't keep what this router announced last. False is the RFC, and keepalived's default
+ *     neighbors don't keep what this router announced last. False is the RFC, and keepalived's default
  * @param phaseNanos any time on the callers' clock; a MASTER advertises at this time plus or minus whole intervals.
  *     Routers with the same phase share one wake-up of the host
- * @param downTimerAdverts keepalived's {@code down_timer_adverts}, 1..100: after how many missed adverts, and the skew,
+ * @param downTimerAdvertisements keepalived's {@code down_timer_adverts}, 1..100: after how many missed advertisements, and the skew,
  *     a BACKUP takes over. The RFC uses 3; lossy links need more
  */
 public record RouterSettings(
         VrrpVersion version,
         IpAddress source,
         int priority,
-        long advertIntervalNanos,
+        long advertisementIntervalNanos,
         boolean preempt,
         long preemptDelayNanos,
         VrrpState initialState,
-        boolean lowerPriorityNoAdvert,
-        boolean higherPrioritySendAdvert,
+        boolean lowerPriorityNoAdvertisement,
+        boolean higherPrioritySendAdvertisement,
         long phaseNanos,
-        int downTimerAdverts) {
-    /** {@link #downTimerAdverts} of RFC 9568. */
-    public static final int DEFAULT_DOWN_TIMER_ADVERTS = 3;
+        int downTimerAdvertisements) {
+    /** {@link #downTimerAdvertisements} of RFC 9568. */
+    public static final int DEFAULT_DOWN_TIMER_ADVERTISEMENTS = 3;
 
-    /** The largest {@link #downTimerAdverts}. */
-    public static final int MAX_DOWN_TIMER_ADVERTS = 100;
+    /** The largest {@link #downTimerAdvertisements}. */
+    public static final int MAX_DOWN_TIMER_ADVERTISEMENTS = 100;
 
     /** The longest {@link #preemptDelayNanos}: 1000 s. */
     public static final long MAX_PREEMPT_DELAY_NANOS = 1_000_000_000_000L;
@@ -57,18 +57,18 @@ public record RouterSettings(
         if (version == VrrpVersion.V2 && source.family() == IpFamily.IPV6) {
             throw new IllegalArgumentException("IPv6 needs version 3");
         }
-        if (!version.supportsInterval(advertIntervalNanos)) {
+        if (!version.supportsInterval(advertisementIntervalNanos)) {
             throw new IllegalArgumentException(
-                    "version " + version.number() + " cannot advertise every " + advertIntervalNanos
+                    "version " + version.number() + " cannot advertise every " + advertisementIntervalNanos
                             + " ns: whole multiples of " + version.intervalUnitNanos() + " ns up to "
                             + version.maxIntervalNanos() + " ns are accepted");
         }
         if (preemptDelayNanos < 0 || preemptDelayNanos > MAX_PREEMPT_DELAY_NANOS) {
             throw new IllegalArgumentException("preempt delay must be 0..1000 s, not " + preemptDelayNanos + " ns");
         }
-        if (downTimerAdverts < 1 || downTimerAdverts > MAX_DOWN_TIMER_ADVERTS) {
-            throw new IllegalArgumentException(
-                    "down timer adverts must be 1.." + MAX_DOWN_TIMER_ADVERTS + ", not " + downTimerAdverts);
+        if (downTimerAdvertisements < 1 || downTimerAdvertisements > MAX_DOWN_TIMER_ADVERTISEMENTS) {
+            throw new IllegalArgumentException("down timer advertisements must be 1.." + MAX_DOWN_TIMER_ADVERTISEMENTS
+                    + ", not " + downTimerAdvertisements);
         }
         if (initialState != VrrpState.BACKUP && initialState != VrrpState.MASTER) {
             throw new IllegalArgumentException("initial state must be BACKUP or MASTER, not " + initialState);

@@ -3,7 +3,7 @@ package dev.holdfast.vrrp.fsm;
 import dev.holdfast.vrrp.fsm.VrrpAction.AcquireAddresses;
 import dev.holdfast.vrrp.fsm.VrrpAction.Announce;
 import dev.holdfast.vrrp.fsm.VrrpAction.ReleaseAddresses;
-import dev.holdfast.vrrp.fsm.VrrpAction.SendAdvert;
+import dev.holdfast.vrrp.fsm.VrrpAction.SendAdvertisement;
 import dev.holdfast.vrrp.fsm.VrrpAction.StateChanged;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.net.IpFamily;
@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * origin, and pass actions to the consumer before they return.
  *
  * <p>Not thread-safe. The consumer must not call back into the router; it reports its results after the call. The
- * steady state ({@link #advertReceived} as BACKUP, {@link #timerExpired} as MASTER) does not allocate.
+ * steady state ({@link #advertisementReceived} as BACKUP, {@link #timerExpired} as MASTER) does not allocate.
  *
  * <p>The order of actions is: the resignation, while the addresses are still here; then {@link StateChanged}; then the
  * actions of the new state. A new MASTER advertises first, because the timer of the next BACKUP may expire at any
@@ -28,51 +28,51 @@ import org.jspecify.annotations.Nullable;
  * Master_Down_Interval, even as the owner. It does not resign: the other backups would think that the successor had
  * resigned, and would take over after Skew_Time.
  *
- * <p>A planned hand-over ({@link #handOver}, {@link #leave}) extends the RFC, in which nobody holds the addresses for
+ * <p>A planned handover ({@link #handOver}, {@link #leave}) extends the RFC, in which nobody holds the addresses for
  * Skew_Time after a resignation. Here the router stays MASTER until it hears its successor. It then keeps the addresses
  * until {@value #LINGER_NANOS} ns after the successor has announced them ({@link #successorAnnounced}), at most {@value
  * #ANNOUNCEMENT_TIMEOUT_NANOS} ns. During this time it neither advertises nor announces.
  */
 public final class VirtualRouter {
-    /** The time over which the take-overs of routers in doubt are spread. It fits into the margin of a hand-over. */
+    /** The time over which the failovers of routers in doubt are spread. It fits into the margin of a handover. */
     private static final long DOUBT_SPREAD_NANOS = 200_000_000;
 
     /**
-     * The time from the successor's announcement to the release. Meanwhile this host still serves neighbours that
+     * The time from the successor's announcement to the release. Meanwhile this host still serves neighbors that
      * missed the announcement or had just asked, and the successor can repeat it.
      */
     public static final long LINGER_NANOS = 150_000_000;
 
-    /** The time from the successor's advert to the release, if no announcement arrives. */
+    /** The time from the successor's advertisement to the release, if no announcement arrives. */
     public static final long ANNOUNCEMENT_TIMEOUT_NANOS = 500_000_000;
 
-    /** Three adverts at the default interval. */
+    /** Three advertisements at the default interval. */
     private static final long TOLERATED_STALL_NANOS = 3_000_000_000L;
 
     /** No deadline, no preemption planned. */
     private static final long NONE = Long.MAX_VALUE;
 
-    private static final SendAdvert RESIGN = new SendAdvert(0);
+    private static final SendAdvertisement RESIGN = new SendAdvertisement(0);
     private static final AcquireAddresses ACQUIRE = new AcquireAddresses();
     private static final ReleaseAddresses RELEASE = new ReleaseAddresses();
     private static final Announce ANNOUNCE = new Announce();
 
     private final Consumer<? super VrrpAction> actions;
     private RouterSettings settings;
-    private SendAdvert advert;
+    private SendAdvertisement advertisement;
     private VrrpState state = VrrpState.INIT;
     private long deadlineNanos = NONE;
     private @Nullable TransitionReason fault;
     private boolean groupFault;
     private boolean inGroup;
-    private final HandOver handOver = new HandOver();
+    private final Handover handover = new Handover();
 
-    /** BACKUP, FAULT: after a hand-over, priorities don't count until the MASTER is gone. */
+    /** BACKUP, FAULT: after a handover, priorities don't count until the MASTER is gone. */
     private boolean obeysAnyMaster;
 
     private boolean inDoubt;
 
-    /** None of its adverts leaves this host. */
+    /** None of its advertisements leaves this host. */
     private boolean cannotSend;
 
     /** BACKUP in a group: its timer has expired, but it waits for the other members. */
@@ -81,7 +81,7 @@ public final class VirtualRouter {
     /** BACKUP: the base of Skew_Time and Master_Down_Interval; Active_Adver_Interval in the RFC. */
     private long activeIntervalNanos;
 
-    /** BACKUP: when the preemption delay ends; NONE until the first advert of a lower priority arrives. */
+    /** BACKUP: when the preemption delay ends; NONE until the first advertisement of a lower priority arrives. */
     private long preemptAtNanos = NONE;
 
     /** BACKUP: why the MASTER counts as gone when the running timer expires. */
@@ -114,8 +114,8 @@ public final class VirtualRouter {
     public VirtualRouter(RouterSettings settings, Consumer<? super VrrpAction> actions) {
         this.settings = settings;
         this.actions = actions;
-        this.advert = new SendAdvert(settings.priority());
-        this.activeIntervalNanos = settings.advertIntervalNanos();
+        this.advertisement = new SendAdvertisement(settings.priority());
+        this.activeIntervalNanos = settings.advertisementIntervalNanos();
     }
 
     /** The current state. */
@@ -130,31 +130,31 @@ public final class VirtualRouter {
 
     /** When {@link #timerExpired} is due, on the clock of the callers' {@code now}; {@link Long#MAX_VALUE}: never. */
     public long deadlineNanos() {
-        long release = handOver.releaseAtNanos();
+        long release = handover.releaseAtNanos();
         if (release == NONE || deadlineNanos == NONE) {
             return Math.min(release, deadlineNanos);
         }
         return release - deadlineNanos < 0 ? release : deadlineNanos;
     }
 
-    /** The priority that its adverts carry and that it compares others with, 1..255. */
+    /** The priority that its advertisements carry and that it compares others with, 1..255. */
     public int effectivePriority() {
-        return advert.priority();
+        return advertisement.priority();
     }
 
     /** The MASTER's advertisement interval as far as this router knows it; its own while it is MASTER. */
     public long activeIntervalNanos() {
-        return state == VrrpState.MASTER ? settings.advertIntervalNanos() : activeIntervalNanos;
+        return state == VrrpState.MASTER ? settings.advertisementIntervalNanos() : activeIntervalNanos;
     }
 
     /** Master_Down_Interval: how long the others may be silent before this router takes over. */
     public long masterDownNanos() {
-        return downIntervalNanos(settings.downTimerAdverts());
+        return downIntervalNanos(settings.downTimerAdvertisements());
     }
 
-    private long downIntervalNanos(int adverts) {
+    private long downIntervalNanos(int advertisements) {
         long interval = activeIntervalNanos();
-        return adverts * interval + TimerMath.skewNanos(settings.version(), effectivePriority(), interval);
+        return advertisements * interval + TimerMath.skewNanos(settings.version(), effectivePriority(), interval);
     }
 
     /**
@@ -175,12 +175,12 @@ public final class VirtualRouter {
     /**
      * Handles an advertisement that has passed all checks. It ignores one from its own address (a reflected packet).
      *
-     * <p>As BACKUP: priority 0 shortens the wait to Skew_Time. An advert that it obeys restarts Master_Down_Interval
+     * <p>As BACKUP: priority 0 shortens the wait to Skew_Time. An advertisement that it obeys restarts Master_Down_Interval
      * (version 3 adopts its interval). It ignores a MASTER that it preempts, so the timer runs out.
      *
-     * <p>As MASTER: it steps down for a higher priority, or the same from a higher address. It answers other adverts at
+     * <p>As MASTER: it steps down for a higher priority, or the same from a higher address. It answers other advertisements at
      * once, a rival at most twice per interval. After a rival it also announces, because the rival's gratuitous ARP has
-     * redirected the neighbours.
+     * redirected the neighbors.
      *
      * @param now the time
      * @param priority 0..255
@@ -190,7 +190,7 @@ public final class VirtualRouter {
      * @param intervalNanos the interval it carries, more than 0; version 2 ignores it, because a mismatch is refused
      *     earlier
      */
-    public void advertReceived(
+    public void advertisementReceived(
             long now, int priority, IpFamily family, long sourceHigh, long sourceLow, long intervalNanos) {
         int bySource = compareToOwnSource(family, sourceHigh, sourceLow);
         if (bySource == 0) {
@@ -198,12 +198,12 @@ public final class VirtualRouter {
         }
         giveUpIfStalled(now);
         switch (state) {
-            case BACKUP -> onAdvertAsBackup(now, priority, intervalNanos);
+            case BACKUP -> onAdvertisementAsBackup(now, priority, intervalNanos);
             case MASTER -> {
-                if (handOver.hasResigned()) {
-                    onAdvertAfterResigning(now, priority, intervalNanos);
+                if (handover.hasResigned()) {
+                    onAdvertisementAfterResigning(now, priority, intervalNanos);
                 } else {
-                    onAdvertAsMaster(now, priority, bySource, intervalNanos);
+                    onAdvertisementAsMaster(now, priority, bySource, intervalNanos);
                 }
             }
             case INIT, FAULT -> {}
@@ -212,11 +212,11 @@ public final class VirtualRouter {
 
     /**
      * Handles the deadline: a MASTER advertises, a BACKUP takes over. Does nothing if called early or without a
-     * deadline. Pass in waiting adverts first, or a stall of this host looks like a silent MASTER.
+     * deadline. Pass in waiting advertisements first, or a stall of this host looks like a silent MASTER.
      *
-     * <p>A BACKUP that is called more than one advertisement interval late may have missed an advert: the kernel queues
-     * adverts for a stopped process, but a paused host loses them. So it listens for Master_Down_Interval again. This
-     * makes a real outage longer, but avoids a wrong take-over. It waits again only once until it hears an advert, so a
+     * <p>A BACKUP that is called more than one advertisement interval late may have missed an advertisement: the kernel queues
+     * advertisements for a stopped process, but a paused host loses them. So it listens for Master_Down_Interval again. This
+     * makes a real outage longer, but avoids a wrong failover. It waits again only once until it hears an advertisement, so a
      * host that is always late still takes over.
      */
     public void timerExpired(long now) {
@@ -231,7 +231,7 @@ public final class VirtualRouter {
         switch (state) {
             case BACKUP -> backupTimerExpired(now, now - deadlineNanos);
             case MASTER -> {
-                if (handOver.hasResigned()) {
+                if (handover.hasResigned()) {
                     onNoSuccessor(now);
                 } else {
                     masterTimerExpired(now);
@@ -243,9 +243,9 @@ public final class VirtualRouter {
 
     /**
      * Trackers or an operator changed the priority. A MASTER advertises it at once: backups that now outrank it stop
-     * obeying with the first advert they hear, and their preemption delay starts sooner. It does not resign: without a
+     * obeying with the first advertisement they hear, and their preemption delay starts sooner. It does not resign: without a
      * better backup that would only interrupt the service. A BACKUP's timer moves by the difference in skew. If it now
-     * outranks the MASTER, it takes over at the latest one Master_Down_Interval after the last advert it obeyed.
+     * outranks the MASTER, it takes over at the latest one Master_Down_Interval after the last advertisement it obeyed.
      *
      * @param priority 1..255; 255 makes it the owner, which is MASTER at once
      */
@@ -256,7 +256,7 @@ public final class VirtualRouter {
             return;
         }
         long oldSkew = skewNanos();
-        advert = new SendAdvert(priority);
+        advertisement = new SendAdvertisement(priority);
         switch (state) {
             case MASTER -> advertiseChange(now);
             case BACKUP -> {
@@ -298,7 +298,7 @@ public final class VirtualRouter {
      */
     public void stop(long now) {
         giveUpIfStalled(now);
-        if (handOver.lingers()) {
+        if (handover.lingers()) {
             release();
         }
         if (state != VrrpState.INIT) {
@@ -307,13 +307,13 @@ public final class VirtualRouter {
     }
 
     /**
-     * Stops with a hand-over and enters INIT. A MASTER is done when it has released its addresses ({@link
+     * Stops with a handover and enters INIT. A MASTER is done when it has released its addresses ({@link
      * #holdsAddresses}): a successor has them, or none came. In other states the router stops at once.
      */
     public void leave(long now) {
         giveUpIfStalled(now);
         switch (state) {
-            case MASTER -> beginHandOver(now, VrrpState.INIT);
+            case MASTER -> beginHandover(now, VrrpState.INIT);
             case BACKUP, FAULT -> transition(now, VrrpState.INIT, TransitionReason.STOPPED);
             case INIT -> {}
         }
@@ -329,23 +329,23 @@ public final class VirtualRouter {
         boolean wasMaster = state == VrrpState.MASTER;
         giveUpIfStalled(now);
         if (state == VrrpState.MASTER) {
-            beginHandOver(now, VrrpState.MASTER);
+            beginHandover(now, VrrpState.MASTER);
         } else if (wasMaster) {
             // The host stalled and another router took over. Leave the role there, as requested.
             obeysAnyMaster = true;
         }
     }
 
-    /** The successor in a hand-over told the neighbours that it has the addresses. Without a hand-over nothing happens. */
+    /** The successor in a handover told the neighbors that it has the addresses. Without a handover nothing happens. */
     public void successorAnnounced(long now) {
         giveUpIfStalled(now);
-        if (handOver.hasResigned() || handOver.lingers()) {
-            handOver.announced(now);
+        if (handover.hasResigned() || handover.lingers()) {
+            handover.announced(now);
         }
     }
 
     /**
-     * Sets whether adverts leave this host. A MASTER that can't send gives way to any other MASTER, regardless of
+     * Sets whether advertisements leave this host. A MASTER that can't send gives way to any other MASTER, regardless of
      * priority, and obeys that one until it is gone or until {@link #standForElection}.
      */
     public void setCanSend(boolean canSend) {
@@ -360,7 +360,7 @@ public final class VirtualRouter {
         this.inDoubt = inDoubt;
     }
 
-    /** Lets priorities count again after a hand-over, for example on a reload. */
+    /** Lets priorities count again after a handover, for example on a reload. */
     public void standForElection(long now) {
         giveUpIfStalled(now);
         obeysAnyMaster = false;
@@ -368,15 +368,15 @@ public final class VirtualRouter {
 
     /** Whether it is a MASTER that has resigned and waits for its successor; it must not announce its addresses. */
     public boolean isHandingOver() {
-        return handOver.hasResigned();
+        return handover.hasResigned();
     }
 
-    /** Whether the addresses belong on this host: it is MASTER, or is finishing a hand-over. */
+    /** Whether the addresses belong on this host: it is MASTER, or is finishing a handover. */
     public boolean holdsAddresses() {
-        return state == VrrpState.MASTER || handOver.lingers();
+        return state == VrrpState.MASTER || handover.lingers();
     }
 
-    /** Whether preemption is suspended, for example after a hand-over. */
+    /** Whether preemption is suspended, for example after a handover. */
     public boolean obeysAnyMaster() {
         return obeysAnyMaster || (inDoubt && state != VrrpState.MASTER);
     }
@@ -396,16 +396,16 @@ public final class VirtualRouter {
         this.settings = settings;
         boolean priorityDiffers = settings.priority() != old.priority();
         if (priorityDiffers) {
-            advert = new SendAdvert(settings.priority());
+            advertisement = new SendAdvertisement(settings.priority());
         }
         switch (state) {
             case MASTER -> advertiseChange(now);
             case BACKUP -> {
                 preemptAtNanos = NONE;
                 if (settings.version() != old.version()
-                        || settings.advertIntervalNanos() != old.advertIntervalNanos()) {
-                    // The MASTER may still use the longer interval. Its next advert will show that.
-                    adoptInterval(Math.max(activeIntervalNanos, settings.advertIntervalNanos()));
+                        || settings.advertisementIntervalNanos() != old.advertisementIntervalNanos()) {
+                    // The MASTER may still use the longer interval. Its next advertisement will show that.
+                    adoptInterval(Math.max(activeIntervalNanos, settings.advertisementIntervalNanos()));
                     awaitMaster(now);
                 } else {
                     moveDeadline(skewNanos() - oldSkew);
@@ -423,7 +423,7 @@ public final class VirtualRouter {
      * itself, it stays BACKUP and {@link #isReady}, until {@link #becomeMaster}. A MASTER stays one.
      *
      * @param breaksTies whether this member gives way to a higher address at once. The others wait for the rival's
-     *     next advert. Otherwise two hosts that each have the higher address on one link would both give up the role,
+     *     next advertisement. Otherwise two hosts that each have the higher address on one link would both give up the role,
      *     again and again
      */
     public void joinGroup(boolean breaksTies) {
@@ -431,7 +431,7 @@ public final class VirtualRouter {
         defersTieBreak = !breaksTies;
     }
 
-    /** Leaves the group. A take-over that the group held back happens after another Master_Down_Interval. */
+    /** Leaves the group. A failover that the group held back happens after another Master_Down_Interval. */
     public void leaveGroup(long now) {
         inGroup = false;
         defersTieBreak = false;
@@ -442,7 +442,7 @@ public final class VirtualRouter {
         groupFaultChanged(now, false);
     }
 
-    /** Whether it is a BACKUP that only waits for its group to take over. An advert that it obeys resets this. */
+    /** Whether it is a BACKUP that only waits for its group to take over. An advertisement that it obeys resets this. */
     public boolean isReady() {
         return ready;
     }
@@ -465,9 +465,9 @@ public final class VirtualRouter {
      */
     public void becomeBackup(long now) {
         giveUpIfStalled(now);
-        if (handOver.hasResigned()) {
+        if (handover.hasResigned()) {
             // The other members already have a successor. This one keeps its addresses until it has one too.
-            handOver.begin(VrrpState.BACKUP);
+            handover.begin(VrrpState.BACKUP);
         } else if (state == VrrpState.MASTER) {
             transition(now, VrrpState.BACKUP, TransitionReason.SYNC_GROUP);
         }
@@ -496,7 +496,7 @@ public final class VirtualRouter {
     }
 
     private void enterFault(long now) {
-        if (handOver.hasResigned() && handOver.isStopping()) {
+        if (handover.hasResigned() && handover.isStopping()) {
             transition(now, VrrpState.INIT, TransitionReason.STOPPED);
         } else if (state == VrrpState.BACKUP || state == VrrpState.MASTER) {
             transition(now, VrrpState.FAULT, faultReason());
@@ -537,22 +537,22 @@ public final class VirtualRouter {
     }
 
     /**
-     * Others may have taken over once the MASTER has been silent for Master_Down_Interval. In a hand-over it is silent
+     * Others may have taken over once the MASTER has been silent for Master_Down_Interval. In a handover it is silent
      * on purpose, so the stall is measured from its deadline instead.
      */
     private void giveUpIfStalled(long now) {
-        if (handOver.lingers() && now - handOver.releaseAtNanos() >= 0) {
+        if (handover.lingers() && now - handover.releaseAtNanos() >= 0) {
             release();
         }
         if (state != VrrpState.MASTER) {
             return;
         }
-        if (!handOver.hasResigned()) {
+        if (!handover.hasResigned()) {
             if (now - advertisedAtNanos > shortestMasterDownNanos()) {
                 transition(now, VrrpState.BACKUP, TransitionReason.STALLED);
             }
         } else if (now - deadlineNanos > shortestMasterDownNanos()) {
-            if (handOver.isStopping()) {
+            if (handover.isStopping()) {
                 transition(now, VrrpState.INIT, TransitionReason.STOPPED);
             } else {
                 obeysAnyMaster = true;
@@ -562,35 +562,35 @@ public final class VirtualRouter {
     }
 
     /**
-     * The time after which another router may have taken over. Others may wait for fewer adverts than this one, so more
+     * The time after which another router may have taken over. Others may wait for fewer advertisements than this one, so more
      * than the RFC's three count only up to {@link #TOLERATED_STALL_NANOS}.
      */
     private long shortestMasterDownNanos() {
-        long standard = downIntervalNanos(RouterSettings.DEFAULT_DOWN_TIMER_ADVERTS);
+        long standard = downIntervalNanos(RouterSettings.DEFAULT_DOWN_TIMER_ADVERTISEMENTS);
         return Math.min(masterDownNanos(), Math.max(standard, TOLERATED_STALL_NANOS));
     }
 
-    private void beginHandOver(long now, VrrpState fallbackState) {
-        boolean begins = !handOver.hasResigned();
-        handOver.begin(fallbackState);
-        if (begins && handOver.takeResignation()) {
+    private void beginHandover(long now, VrrpState fallbackState) {
+        boolean begins = !handover.hasResigned();
+        handover.begin(fallbackState);
+        if (begins && handover.takeResignation()) {
             resign(now);
         }
     }
 
     private void resign(long now) {
         actions.accept(RESIGN);
-        deadlineNanos = now + HandOver.waitNanos(settings);
+        deadlineNanos = now + Handover.waitNanos(settings);
     }
 
     /** Whoever advertises after our resignation is the MASTER now, whatever its priority is. */
-    private void onAdvertAfterResigning(long now, int priority, long intervalNanos) {
+    private void onAdvertisementAfterResigning(long now, int priority, long intervalNanos) {
         if (priority == 0) {
             return;
         }
-        handOver.successorHeard(now);
+        handover.successorHeard(now);
         adoptInterval(intervalNanos);
-        if (handOver.isStopping()) {
+        if (handover.isStopping()) {
             transition(now, VrrpState.INIT, TransitionReason.STOPPED);
         } else {
             obeysAnyMaster = true;
@@ -599,16 +599,16 @@ public final class VirtualRouter {
     }
 
     private void onNoSuccessor(long now) {
-        if (handOver.takeResignation()) {
+        if (handover.takeResignation()) {
             resign(now);
             return;
         }
-        switch (handOver.fallbackState()) {
+        switch (handover.fallbackState()) {
             case INIT -> transition(now, VrrpState.INIT, TransitionReason.STOPPED);
             case BACKUP -> transition(now, VrrpState.BACKUP, TransitionReason.SYNC_GROUP);
             case MASTER, FAULT -> {
-                handOver.end();
-                sendAdvert(now);
+                handover.end();
+                sendAdvertisement(now);
                 actions.accept(ACQUIRE);
                 actions.accept(ANNOUNCE);
             }
@@ -616,11 +616,11 @@ public final class VirtualRouter {
     }
 
     private void release() {
-        handOver.end();
+        handover.end();
         actions.accept(RELEASE);
     }
 
-    private void onAdvertAsBackup(long now, int priority, long intervalNanos) {
+    private void onAdvertisementAsBackup(long now, int priority, long intervalNanos) {
         waitRestarted = false;
         if (priority == 0) {
             obeysAnyMaster = false;
@@ -637,7 +637,7 @@ public final class VirtualRouter {
         }
     }
 
-    /** Whether an advert of this priority, not 0, keeps a BACKUP waiting; starts and ends the preemption delay. */
+    /** Whether an advertisement of this priority, not 0, keeps a BACKUP waiting; starts and ends the preemption delay. */
     private boolean obeys(long now, int priority) {
         if (priority >= effectivePriority() || !settings.preempts(effectivePriority()) || obeysAnyMaster()) {
             preemptAtNanos = NONE;
@@ -649,9 +649,9 @@ public final class VirtualRouter {
         return now - preemptAtNanos < 0;
     }
 
-    private void onAdvertAsMaster(long now, int priority, int bySource, long intervalNanos) {
+    private void onAdvertisementAsMaster(long now, int priority, int bySource, long intervalNanos) {
         if (priority == 0) {
-            sendAdvert(now);
+            sendAdvertisement(now);
         } else if (cannotSend) {
             stepDown(now, intervalNanos, TransitionReason.NOT_HEARD);
             obeysAnyMaster = true;
@@ -660,10 +660,10 @@ public final class VirtualRouter {
         } else if (priority == effectivePriority() && bySource > 0 && losesTie(now, intervalNanos)) {
             stepDown(now, intervalNanos, TransitionReason.HIGHER_ADDRESS);
         } else {
-            if (now - answerAgainAtNanos >= 0 && !settings.lowerPriorityNoAdvert()) {
-                sendAdvert(now);
-                // Half an interval: answer each periodic advert of the rival, but not its answers to ours.
-                answerAgainAtNanos = now + Math.min(intervalNanos, settings.advertIntervalNanos()) / 2;
+            if (now - answerAgainAtNanos >= 0 && !settings.lowerPriorityNoAdvertisement()) {
+                sendAdvertisement(now);
+                // Half an interval: answer each periodic advertisement of the rival, but not its answers to ours.
+                answerAgainAtNanos = now + Math.min(intervalNanos, settings.advertisementIntervalNanos()) / 2;
             }
             actions.accept(ANNOUNCE);
         }
@@ -687,39 +687,40 @@ public final class VirtualRouter {
     }
 
     /**
-     * Leaves the role to a better MASTER, with one last advert unless the settings say otherwise. After a network
-     * split, the better MASTER may never have heard this router. The last advert makes it announce its addresses again,
-     * which corrects the neighbours' caches.
+     * Leaves the role to a better MASTER, with one last advertisement unless the settings say otherwise. After a network
+     * split, the better MASTER may never have heard this router. The last advertisement makes it announce its addresses again,
+     * which corrects the neighbors' caches.
      */
     private void stepDown(long now, long intervalNanos, TransitionReason reason) {
-        // If no advert got out so far, this could be the first that arrives, and the other MASTER would give way.
-        if (settings.higherPrioritySendAdvert() && reason != TransitionReason.NOT_HEARD) {
-            sendAdvert(now);
+        // If no advertisement got out so far, this could be the first that arrives, and the other MASTER would give
+        // way.
+        if (settings.higherPrioritySendAdvertisement() && reason != TransitionReason.NOT_HEARD) {
+            sendAdvertisement(now);
         }
         adoptInterval(intervalNanos);
         transition(now, VrrpState.BACKUP, reason);
     }
 
     /**
-     * Sends a MASTER's periodic advert. The next one is due at the next time given by the phase, at most an interval
-     * later. So a late advert does not delay later ones, and the first adverts may be closer together.
+     * Sends a MASTER's periodic advertisement. The next one is due at the next time given by the phase, at most an interval
+     * later. So a late advertisement does not delay later ones, and the first advertisements may be closer together.
      */
     private void masterTimerExpired(long now) {
-        sendAdvert(now);
-        deadlineNanos -= Math.floorMod(now - settings.phaseNanos(), settings.advertIntervalNanos());
+        sendAdvertisement(now);
+        deadlineNanos -= Math.floorMod(now - settings.phaseNanos(), settings.advertisementIntervalNanos());
     }
 
     /** Advertises changed values, unless the MASTER has resigned. */
     private void advertiseChange(long now) {
-        if (!handOver.hasResigned()) {
-            sendAdvert(now);
+        if (!handover.hasResigned()) {
+            sendAdvertisement(now);
         }
     }
 
-    private void sendAdvert(long now) {
-        actions.accept(advert);
+    private void sendAdvertisement(long now) {
+        actions.accept(advertisement);
         advertisedAtNanos = now;
-        deadlineNanos = now + settings.advertIntervalNanos();
+        deadlineNanos = now + settings.advertisementIntervalNanos();
     }
 
     /** A BACKUP that is ready has no deadline to move. */
@@ -732,13 +733,14 @@ public final class VirtualRouter {
     /** Arms a BACKUP's timer with Master_Down_Interval. */
     private void awaitMaster(long now) {
         ready = false;
-        deadlineNanos = now + settings.downTimerAdverts() * activeIntervalNanos + skewNanos();
+        deadlineNanos = now + settings.downTimerAdvertisements() * activeIntervalNanos + skewNanos();
         takeoverReason = TransitionReason.MASTER_DOWN;
     }
 
     /** Version 3 uses the MASTER's interval (RFC 9568 section 6.4.2); version 2 uses its own. */
     private void adoptInterval(long intervalNanos) {
-        activeIntervalNanos = settings.version() == VrrpVersion.V3 ? intervalNanos : settings.advertIntervalNanos();
+        activeIntervalNanos =
+                settings.version() == VrrpVersion.V3 ? intervalNanos : settings.advertisementIntervalNanos();
     }
 
     private long skewNanos() {
@@ -759,13 +761,13 @@ public final class VirtualRouter {
     private void transition(long now, VrrpState to, TransitionReason reason) {
         VrrpState from = state;
         boolean resigns = to != VrrpState.BACKUP || reason == TransitionReason.SYNC_GROUP;
-        if (from == VrrpState.MASTER && resigns && !handOver.hasResigned() && !handOver.lingers()) {
+        if (from == VrrpState.MASTER && resigns && !handover.hasResigned() && !handover.lingers()) {
             actions.accept(RESIGN);
         }
-        boolean lingers = handOver.lingers() && (from == VrrpState.MASTER || to == VrrpState.INIT);
+        boolean lingers = handover.lingers() && (from == VrrpState.MASTER || to == VrrpState.INIT);
         boolean releases = holdsAddresses() && !lingers && to != VrrpState.MASTER;
         if (!lingers) {
-            handOver.end();
+            handover.end();
         }
         if (to == VrrpState.MASTER || to == VrrpState.INIT) {
             obeysAnyMaster = false;
@@ -773,7 +775,7 @@ public final class VirtualRouter {
         boolean noSuccessorHeard = reason == TransitionReason.STALLED || reason == TransitionReason.SYNC_GROUP;
         if (from != VrrpState.BACKUP && (from != VrrpState.MASTER || noSuccessorHeard)) {
             // Forget the interval of the previous MASTER.
-            activeIntervalNanos = settings.advertIntervalNanos();
+            activeIntervalNanos = settings.advertisementIntervalNanos();
         }
         preemptAtNanos = NONE;
         waitRestarted = false;
@@ -788,7 +790,7 @@ public final class VirtualRouter {
         }
         switch (to) {
             case MASTER -> {
-                sendAdvert(now);
+                sendAdvertisement(now);
                 actions.accept(ACQUIRE);
                 actions.accept(ANNOUNCE);
             }

@@ -7,20 +7,20 @@ public sealed interface VrrpAction {
      *
      * @param priority the priority in it; 0 resigns
      */
-    record SendAdvert(int priority) implements VrrpAction {}
+    record SendAdvertisement(int priority) implements VrrpAction {}
 
     /**
      * The addresses belong on this host, from now until {@link ReleaseAddresses}. They may be here already if this
-     * router keeps the role, or takes it back, during a hand-over.
+     * router keeps the role, or takes it back, during a handover.
      */
     record AcquireAddresses() implements VrrpAction {}
 
-    /** Remove the addresses from this host. After a hand-over it comes later than the change of state. */
+    /** Remove the addresses from this host. After a handover it comes later than the change of state. */
     record ReleaseAddresses() implements VrrpAction {}
 
     /**
-     * Tell the neighbours who holds the addresses now (gratuitous ARP, unsolicited neighbour advertisement). Also
-     * follows each advert of a rival, so a rival that can't hear us triggers it once per interval.
+     * Tell the neighbors who holds the addresses now (gratuitous ARP, unsolicited neighbor advertisement). Also
+     * follows each advertisement of a rival, so a rival that can't hear us triggers it once per interval.
      */
     record Announce() implements VrrpAction {}
 

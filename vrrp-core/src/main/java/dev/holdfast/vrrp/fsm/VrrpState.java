@@ -6,7 +6,7 @@ public enum VrrpState {
     INIT(0),
     /** Listens, and takes over when the MASTER falls silent. */
     BACKUP(1),
-    /** Holds the addresses and sends adverts. */
+    /** Holds the addresses and sends advertisements. */
     MASTER(2),
     /** A tracker or the link has failed. The router holds no addresses and does not take over. */
     FAULT(3);

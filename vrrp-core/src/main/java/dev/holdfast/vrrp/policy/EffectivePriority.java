@@ -6,7 +6,7 @@ import java.util.List;
 /**
  * The combined result of an instance's trackers.
  *
- * @param priority 1..255, what its adverts carry
+ * @param priority 1..255, what its advertisements carry
  * @param faults what keeps it in FAULT, as text, such as a tracker's name; empty if there is no fault
  * @param inDoubt whether the host may be unable to serve, for example until all trackers have a first result. It then does not preempt
  */

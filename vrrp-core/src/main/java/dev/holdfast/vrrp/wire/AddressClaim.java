@@ -4,7 +4,7 @@ import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.net.MacAddress;
 
 /**
- * A neighbour's claim that an IP address is at its Ethernet address.
+ * A neighbor's claim that an IP address is at its Ethernet address.
  *
  * @param address the IPv4 or IPv6 address
  * @param mac the hardware address in the lower 48 bits

@@ -32,7 +32,7 @@ public final class ArpFrame {
     private ArpFrame() {}
 
     /**
-     * Tells all neighbours that the address is at this MAC, as a request that nobody needs to answer (RFC 5227 section 3,
+     * Tells all neighbors that the address is at this MAC, as a request that nobody needs to answer (RFC 5227 section 3,
      * "ARP Announcement"). The target MAC is broadcast, as keepalived sends it; receivers ignore it.
      *
      * @param mac 6 bytes

@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
  * Signs and verifies the advertisements of one virtual router; {@link HmacTrailer} describes the format. It stores its
  * own sequence and the last sequence of each sender. Not thread-safe.
  *
- * <p>An advert with a wrong time is either a replay or the result of a wrong clock. It is refused, and the caller sends
- * a question with a unique number ({@link #ask}). Each MASTER repeats its advert with that number ({@link #answer}). A
+ * <p>An advertisement with a wrong time is either a replay or the result of a wrong clock. It is refused, and the caller sends
+ * a question with a unique number ({@link #ask}). Each MASTER repeats its advertisement with that number ({@link #answer}). A
  * replay can't contain the number, so the answer is accepted regardless of the clocks.
  *
  * <p>The time is a parameter, in UTC. The own sequence does not go back when the clock does. It restarts only when it
@@ -48,7 +48,7 @@ public final class HmacAuthentication {
     private boolean hasSigned;
     private long lastSequence;
 
-    /** The scheme of the next signed message: advert, question or answer. */
+    /** The scheme of the next signed message: advertisement, question or answer. */
     private int nextScheme = HmacTrailer.SCHEME_HMAC_SHA256;
 
     private long nextNumber;
@@ -57,21 +57,21 @@ public final class HmacAuthentication {
     private long openQuestion;
 
     private boolean isAsking;
-    private boolean hasAskedSinceLastAdvert;
+    private boolean hasAskedSinceLastAdvertisement;
 
     /** The highest question number from each process of another host. */
     private ReplayGuard questions = new ReplayGuard();
 
     private boolean isNewQuestion;
 
-    private MessageKind messageKind = MessageKind.ADVERT;
+    private MessageKind messageKind = MessageKind.ADVERTISEMENT;
     private long receivedSequence;
     private int secondsAhead;
 
     /** The kind of a message that passed {@link #verify}. */
     public enum MessageKind {
         /** A normal advertisement. */
-        ADVERT,
+        ADVERTISEMENT,
         /** Another host asks whether a MASTER is alive. */
         QUESTION,
         /** A MASTER's answer to another host. */
@@ -111,7 +111,7 @@ public final class HmacAuthentication {
         next.questions = questions;
         next.openQuestion = openQuestion;
         next.isAsking = isAsking;
-        next.hasAskedSinceLastAdvert = hasAskedSinceLastAdvert;
+        next.hasAskedSinceLastAdvertisement = hasAskedSinceLastAdvertisement;
         return next;
     }
 
@@ -151,7 +151,7 @@ public final class HmacAuthentication {
         if (scheme == HmacTrailer.SCHEME_HMAC_SHA256) {
             sequence = nextSequence(utcSeconds, nanoOfSecond);
 
-            hasAskedSinceLastAdvert = false;
+            hasAskedSinceLastAdvertisement = false;
         }
         nextScheme = HmacTrailer.SCHEME_HMAC_SHA256;
         message.put(trailer + HmacTrailer.SCHEME_OFFSET, (byte) scheme);
@@ -183,7 +183,7 @@ public final class HmacAuthentication {
 
     /**
      * Makes the next signed message ask whether a MASTER is alive; its other fields do not matter. Call it after an
-     * advert was refused with HMAC_STALE or HMAC_REPLAY.
+     * advertisement was refused with HMAC_STALE or HMAC_REPLAY.
      *
      * @param number counts up from a random start; it need not be secret, because only a key holder can ask
      * @return whether this router signs, so that it can ask
@@ -194,15 +194,15 @@ public final class HmacAuthentication {
         }
         openQuestion = number;
         isAsking = true;
-        hasAskedSinceLastAdvert = true;
+        hasAskedSinceLastAdvertisement = true;
         nextScheme = HmacTrailer.SCHEME_QUESTION;
         nextNumber = number;
         return true;
     }
 
-    /** Whether it has asked since its last advert: somebody else may be MASTER by now. */
-    public boolean hasAskedSinceLastAdvert() {
-        return hasAskedSinceLastAdvert;
+    /** Whether it has asked since its last advertisement: somebody else may be MASTER by now. */
+    public boolean hasAskedSinceLastAdvertisement() {
+        return hasAskedSinceLastAdvertisement;
     }
 
     /**
@@ -245,7 +245,7 @@ public final class HmacAuthentication {
      */
     public @Nullable RejectReason verify(
             AdvertisementReader advertisement, long sourceHigh, long sourceLow, long utcSeconds) {
-        messageKind = MessageKind.ADVERT;
+        messageKind = MessageKind.ADVERTISEMENT;
         if (!advertisement.hasTrailer()) {
             return settings.mode() == HmacMode.ENFORCE ? RejectReason.HMAC_MISSING : null;
         }
@@ -288,7 +288,7 @@ public final class HmacAuthentication {
             }
             case HmacTrailer.SCHEME_ANSWER -> {
                 boolean answersOurQuestion = isAsking && sequence == openQuestion;
-                messageKind = answersOurQuestion ? MessageKind.ADVERT : MessageKind.ANSWER_TO_ANOTHER;
+                messageKind = answersOurQuestion ? MessageKind.ADVERTISEMENT : MessageKind.ANSWER_TO_ANOTHER;
                 isAsking &= !answersOurQuestion;
                 yield null;
             }

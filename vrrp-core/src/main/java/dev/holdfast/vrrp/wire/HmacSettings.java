@@ -5,7 +5,7 @@ import java.util.List;
 /**
  * How an instance authenticates its advertisements.
  *
- * @param keys all keys that adverts may be signed with, each id once, at least one; several while keys are rotated
+ * @param keys all keys that advertisements may be signed with, each id once, at least one; several while keys are rotated
  * @param activeKeyId the id of the key to sign with
  * @param mode whether trailers are sent and required
  * @param windowSeconds 1..300: how far the time in a trailer may be from ours (keepalived's anti-replay mode {@code time});
@@ -37,12 +37,12 @@ public record HmacSettings(List<HmacKey> keys, int activeKeyId, HmacMode mode, i
     }
 
     /** The window where none is configured: three intervals, but at least 5 s and at most the longest one. */
-    public static int defaultWindowSeconds(long advertIntervalNanos) {
-        long threeIntervals = (3 * advertIntervalNanos + SECOND_NANOS - 1) / SECOND_NANOS;
+    public static int defaultWindowSeconds(long advertisementIntervalNanos) {
+        long threeIntervals = (3 * advertisementIntervalNanos + SECOND_NANOS - 1) / SECOND_NANOS;
         return Math.clamp(threeIntervals, 5, MAX_WINDOW_SECONDS);
     }
 
-    /** Whether adverts of this router carry a trailer. */
+    /** Whether advertisements of this router carry a trailer. */
     public boolean signs() {
         return mode != HmacMode.RECEIVE_ONLY;
     }
@@ -53,11 +53,11 @@ public record HmacSettings(List<HmacKey> keys, int activeKeyId, HmacMode mode, i
 
     /** How a router handles trailers. To enable signing without an outage, set all routers to each mode in this order. */
     public enum HmacMode {
-        /** Verifies trailers that come, sends none, accepts adverts without one. */
+        /** Verifies trailers that come, sends none, accepts advertisements without one. */
         RECEIVE_ONLY,
-        /** Sends trailers, verifies those that come, accepts adverts without one. */
+        /** Sends trailers, verifies those that come, accepts advertisements without one. */
         PERMISSIVE,
-        /** Sends trailers and accepts no advert without one. */
+        /** Sends trailers and accepts no advertisement without one. */
         ENFORCE
     }
 }

@@ -21,8 +21,8 @@ package dev.holdfast.vrrp.wire;
  * source address, zeros up to 16 bytes), the VRRP message with a checksum of 0, the trailer up to the HMAC, and 16 zeros. The
  * destination is not part of it, so one signature serves all unicast peers.
  *
- * <p>Scheme 1 is an advert. Holdfast adds two, with numbers that nobody will assign: 253 is a question, whose sequence
- * counts up from a random start; 254 is a MASTER's advert that answers it with the same number
+ * <p>Scheme 1 is an advertisement. Holdfast adds two, with numbers that nobody will assign: 253 is a question, whose sequence
+ * counts up from a random start; 254 is a MASTER's advertisement that answers it with the same number
  * ({@link HmacAuthentication}). Other programs refuse both.
  *
  * <p>Over IPv4 the message's checksum does not cover the trailer; over IPv6 it does, because the kernel computes it.

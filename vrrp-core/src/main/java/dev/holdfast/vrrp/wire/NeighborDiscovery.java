@@ -7,7 +7,7 @@ import java.nio.ByteBuffer;
 import java.util.Optional;
 
 /**
- * Whole Ethernet frames of neighbour discovery with one link-layer address option (RFC 4861 sections 4.3 and 4.4). An
+ * Whole Ethernet frames of neighbor discovery with one link-layer address option (RFC 4861 sections 4.3 and 4.4). An
  * unsolicited Neighbor Advertisement is to IPv6 what gratuitous ARP is to IPv4.
  * <pre>
  *   Ethernet (14) | IPv6 header (40)
@@ -47,7 +47,7 @@ public final class NeighborDiscovery {
      *
      * @param mac 6 bytes
      * @param vip an IPv6 address, which is the packet's source too
-     * @param router whether this host forwards IPv6: neighbours drop it as their router when the flag is not set
+     * @param router whether this host forwards IPv6: neighbors drop it as their router when the flag is not set
      */
     public static byte[] unsolicitedAdvertisement(byte[] mac, IpAddress vip, boolean router) {
         if (vip.family() != IpFamily.IPV6) {

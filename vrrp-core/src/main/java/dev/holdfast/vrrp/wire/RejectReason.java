@@ -42,7 +42,7 @@ public enum RejectReason {
     /** The HMAC is valid, but the packet is not newer than the sender's previous one, which indicates a replay. */
     HMAC_REPLAY,
     /** The advertisement interval differs from the configured one (version 2 only). */
-    ADVERT_INTERVAL,
+    ADVERTISEMENT_INTERVAL,
     /** The advertisement interval is zero, which is never valid. */
     ZERO_INTERVAL,
     /** The sender is not one of the configured unicast peers. */

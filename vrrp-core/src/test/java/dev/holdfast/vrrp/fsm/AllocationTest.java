@@ -19,7 +19,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** The steady state, adverts in and adverts out, makes no garbage. */
+/** The steady state, advertisements in and advertisements out, makes no garbage. */
 class AllocationTest {
     private static final int ROUNDS = 1_000_000;
     private static final long INTERVAL = 10_000_000L;
@@ -31,7 +31,7 @@ class AllocationTest {
 
     private final AdvertisementReader reader = new AdvertisementReader();
     private final Ipv4Header header = new Ipv4Header();
-    private long adverts;
+    private long advertisements;
     private long refusals;
     private long now;
 
@@ -39,7 +39,7 @@ class AllocationTest {
     private final VirtualRouter master = new VirtualRouter(settings(200), this::count);
 
     @Test
-    void sendsAndReceivesAdvertsWithoutAllocating() {
+    void sendsAndReceivesAdvertisementsWithoutAllocating() {
         ByteBuffer v2 = direct(HexFormat.of()
                 .parseHex("45c0002800010000ff70d0380a4d000de0000012213496010101ac4c0a4d0066506f737467726573"));
         ByteBuffer v3 = v3OverIpv6();
@@ -55,7 +55,7 @@ class AllocationTest {
         run(v2, v3, wrong, ROUNDS);
         long allocated = threads.getThreadAllocatedBytes(Thread.currentThread().threadId()) - before;
 
-        assertThat(adverts).isGreaterThanOrEqualTo(ROUNDS);
+        assertThat(advertisements).isGreaterThanOrEqualTo(ROUNDS);
         assertThat(refusals).isEqualTo(ROUNDS + 100_000);
         assertThat(backup.state()).isEqualTo(VrrpState.BACKUP);
         assertThat((double) allocated / ROUNDS).as("bytes per packet").isLessThan(1.0);
@@ -73,7 +73,7 @@ class AllocationTest {
             expect(null, reader.hasExactly(addresses) ? null : RejectReason.LENGTH);
             expect(null, reader.read(v3, IpFamily.IPV6, group.high(), group.low(), group.high(), group.low(), false));
             refusals += reader.read(wrong, IpFamily.IPV4, 0, 0, 0, 0, false) == null ? 0 : 1;
-            backup.advertReceived(now, 200, IpFamily.IPV4, 0, header.source() + 1, INTERVAL);
+            backup.advertisementReceived(now, 200, IpFamily.IPV4, 0, header.source() + 1, INTERVAL);
             master.timerExpired(now);
         }
     }
@@ -102,8 +102,8 @@ class AllocationTest {
     }
 
     private void count(VrrpAction action) {
-        if (action instanceof VrrpAction.SendAdvert) {
-            adverts++;
+        if (action instanceof VrrpAction.SendAdvertisement) {
+            advertisements++;
         }
     }
 }

@@ -8,7 +8,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.vrrp.fsm.VrrpAction.AcquireAddresses;
 import dev.holdfast.vrrp.fsm.VrrpAction.Announce;
 import dev.holdfast.vrrp.fsm.VrrpAction.ReleaseAddresses;
-import dev.holdfast.vrrp.fsm.VrrpAction.SendAdvert;
+import dev.holdfast.vrrp.fsm.VrrpAction.SendAdvertisement;
 import dev.holdfast.vrrp.fsm.VrrpAction.StateChanged;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.wire.VrrpVersion;
@@ -79,8 +79,8 @@ class ConformanceTest {
         String kind = line.required("event").asText();
         return switch (kind) {
             case "Start" -> new VrrpEvent.Start();
-            case "AdvertReceived" ->
-                new VrrpEvent.AdvertReceived(
+            case "AdvertisementReceived" ->
+                new VrrpEvent.AdvertisementReceived(
                         line.required("priority").asInt(),
                         IpAddress.parse(line.required("source").asText()),
                         nanos(line.required("intervalMs")));
@@ -94,7 +94,7 @@ class ConformanceTest {
             case "Reconfigured" -> new VrrpEvent.Reconfigured(settings(line.required("router")));
             case "Stop" -> new VrrpEvent.Stop();
             case "Leave" -> new VrrpEvent.Leave();
-            case "HandOver" -> new VrrpEvent.HandOver();
+            case "Handover" -> new VrrpEvent.Handover();
             case "SuccessorAnnounced" -> new VrrpEvent.SuccessorAnnounced();
             case "StandForElection" -> new VrrpEvent.StandForElection();
             default -> throw new IllegalArgumentException("no event is called " + kind);
@@ -110,15 +110,15 @@ class ConformanceTest {
                 router.path("preempt").asBoolean(true),
                 router.has("preemptDelayMs") ? nanos(router.get("preemptDelayMs")) : 0,
                 VrrpState.valueOf(router.path("initialState").asText("BACKUP")),
-                router.path("lowerPriorityNoAdvert").asBoolean(false),
-                router.path("higherPrioritySendAdvert").asBoolean(false),
+                router.path("lowerPriorityNoAdvertisement").asBoolean(false),
+                router.path("higherPrioritySendAdvertisement").asBoolean(false),
                 router.has("phaseMs") ? nanos(router.get("phaseMs")) : 0);
     }
 
     private void record(VrrpAction action) {
         ObjectNode line = line().put("action", action.getClass().getSimpleName());
         switch (action) {
-            case SendAdvert(int priority) -> line.put("priority", priority);
+            case SendAdvertisement(int priority) -> line.put("priority", priority);
             case StateChanged(VrrpState from, VrrpState to, TransitionReason reason) ->
                 line.put("from", from.name()).put("to", to.name()).put("reason", reason.name());
             case AcquireAddresses(), ReleaseAddresses(), Announce() -> {}

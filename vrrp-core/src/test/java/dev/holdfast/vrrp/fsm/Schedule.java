@@ -11,13 +11,13 @@ import java.util.SplittableRandom;
 /**
  * What a simulation goes through: the hosts, what befalls them, and the last blow after they have agreed.
  *
- * @param seed also mixes the fate of each advert
+ * @param seed also mixes the fate of each advertisement
  * @param hosts their settings
  * @param driftPpm how much faster than the truth each host's clock runs, in millionths
  * @param shortest the shortest interval of any host, in ns
  * @param interval the longest one, the measure of everything that takes time
- * @param signed whether adverts are signed, by wall clocks that may be wrong
- * @param maxDelay how long an advert travels and how late a timer rings, at most
+ * @param signed whether advertisements are signed, by wall clocks that may be wrong
+ * @param maxDelay how long an advertisement travels and how late a timer rings, at most
  * @param troubles in the order of their times
  * @param blow what happens to the MASTER, or to the others, when all is quiet
  */
@@ -43,7 +43,7 @@ record Schedule(
     /** Longer than a schedule: no clock comes to a time twice, so that no recording is ever young again. */
     private static final int CLOCK_STEP_SECONDS = 1000;
 
-    /** Far more than a bad oscillator; enough to break the order of neighbouring priorities. */
+    /** Far more than a bad oscillator; enough to break the order of neighboring priorities. */
     static final int MAX_DRIFT_PPM = 5000;
 
     /** How long the trouble lasts, in {@link #interval}s. */
@@ -74,7 +74,7 @@ record Schedule(
         };
         int longestFactor = version == VrrpVersion.V3 && random.nextInt(3) == 0 ? 6 : 1;
         long interval = shortest * longestFactor;
-        // Far below the distance of two neighbouring deadlines would be too kind, above it the races get their turn.
+        // Far below the distance of two neighboring deadlines would be too kind, above it the races get their turn.
         long maxDelay = shortest / List.of(10, 100, 1000).get(random.nextInt(3));
         boolean preempt = random.nextInt(3) > 0;
         long preemptDelay = random.nextBoolean() ? 0 : random.nextLong(5 * interval);
@@ -84,7 +84,7 @@ record Schedule(
         int spread = random.nextBoolean() ? 3 : 254;
         boolean signed = random.nextInt(ONE_SIGNED_IN) == 0;
         if (signed) {
-            // A hand-over waits for 250 ms beside the skew, and the question and its answer travel in that time too.
+            // A handover waits for 250 ms beside the skew, and the question and its answer travel in that time too.
             maxDelay = Math.min(maxDelay, 10_000_000);
         }
         List<RouterSettings> hosts = new ArrayList<>();
@@ -163,7 +163,7 @@ record Schedule(
             case 14 -> new Trouble.Unstop();
             case 15 -> new Trouble.Reload(host, random.nextInt(1, longestFactor + 1), random.nextBoolean());
             case 16 -> new Trouble.Leave(host);
-            case 17, 18 -> new Trouble.HandOver(host);
+            case 17, 18 -> new Trouble.Handover(host);
             case 19 -> new Trouble.Readdress(host, random.nextInt(40));
             case 20 -> wrongClock(random, host);
             // Rarely: it goes on advertising to everybody, which takes time.

@@ -3,7 +3,7 @@ package dev.holdfast.vrrp.fsm;
 import dev.holdfast.vrrp.fsm.VrrpAction.AcquireAddresses;
 import dev.holdfast.vrrp.fsm.VrrpAction.Announce;
 import dev.holdfast.vrrp.fsm.VrrpAction.ReleaseAddresses;
-import dev.holdfast.vrrp.fsm.VrrpAction.SendAdvert;
+import dev.holdfast.vrrp.fsm.VrrpAction.SendAdvertisement;
 import dev.holdfast.vrrp.fsm.VrrpAction.StateChanged;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.net.IpFamily;
@@ -26,7 +26,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Some routers on one link that loses, delays, doubles and reorders adverts and falls apart, with clocks that drift, and with
+ * Some routers on one link that loses, delays, doubles and reorders advertisements and falls apart, with clocks that drift, and with
  * whatever a {@link Schedule} has for them; all on a virtual clock. The state machine, the codec and the signatures are the real
  * ones. After the trouble comes a quiet time, in which the routers have to agree, and then the MASTER is hit once more.
  *
@@ -37,9 +37,9 @@ import org.jspecify.annotations.Nullable;
  * <p>What is checked, beside what each host checks of its own router: after quiet exactly one MASTER in each connected part,
  * and none that another should have preempted; addresses with the MASTER alone; without trouble no gap longer than
  * Master_Down_Interval, and two MASTERs no longer than one advertisement interval; no change once all have agreed; no more
- * adverts than timers and events account for; no advert of a MASTER that slept.
+ * advertisements than timers and events account for; no advertisement of a MASTER that slept.
  *
- * <p>In a planned hand-over: who has resigned neither advertises nor announces until it is MASTER anew. Who holds the
+ * <p>In a planned handover: who has resigned neither advertises nor announces until it is MASTER anew. Who holds the
  * addresses and is not MASTER has handed over, and heard its successor no longer ago than
  * {@link VirtualRouter#ANNOUNCEMENT_TIMEOUT_NANOS} when it was last told anything. Once all is quiet, at no time between the order
  * and the successor's reign are the addresses with nobody, and who has handed over leaves the role with its successor.
@@ -102,7 +102,7 @@ final class Simulation {
         }
         hasLonelyOwner = hosts.stream().anyMatch(Host::hasNoOtherAddress);
         // Where clocks differ, a MASTER is heard when it answers, and whoever leaves may have to say so twice.
-        longestWait = withDrift(4 * interval) + 2 * maxDelay + (schedule.signed() ? withDrift(longestHandOver()) : 0);
+        longestWait = withDrift(4 * interval) + 2 * maxDelay + (schedule.signed() ? withDrift(longestHandover()) : 0);
         longestContest = withDrift((schedule.signed() ? 2 : 1) * interval) + (schedule.signed() ? 5 : 3) * maxDelay;
     }
 
@@ -166,10 +166,11 @@ final class Simulation {
                 .mapToLong(h -> h.settings.preemptDelayNanos())
                 .max()
                 .orElseThrow();
-        // A late advert, two waits of Master_Down, an advert to notice by, and the delay before a preemption.
+        // A late advertisement, two waits of Master_Down, an advertisement to notice by, and the delay before a
+        // preemption.
         long settling = withDrift(14 * interval + preemptDelay);
         if (hosts.stream().anyMatch(h -> h.router.isHandingOver())) {
-            settling += withDrift(longestHandOver());
+            settling += withDrift(longestHandover());
         }
         settle(settling);
         switch (schedule.blow()) {
@@ -180,9 +181,9 @@ final class Simulation {
         settle(settling);
     }
 
-    private long longestHandOver() {
+    private long longestHandover() {
         return hosts.stream()
-                        .mapToLong(h -> 2 * HandOver.waitNanos(h.settings))
+                        .mapToLong(h -> 2 * Handover.waitNanos(h.settings))
                         .max()
                         .orElseThrow()
                 + VirtualRouter.ANNOUNCEMENT_TIMEOUT_NANOS
@@ -203,7 +204,7 @@ final class Simulation {
             steps.remove();
             now = step.at();
             step.action().run();
-            check(scheduled < MAX_STEPS, "a storm of adverts");
+            check(scheduled < MAX_STEPS, "a storm of advertisements");
             watch();
         }
         now = end;
@@ -217,7 +218,7 @@ final class Simulation {
             case Trouble.Kill(int host) -> hosts.get(host).kill();
             case Trouble.ShutDown(int host) -> hosts.get(host).shutDown();
             case Trouble.Leave(int host) -> hosts.get(host).leave();
-            case Trouble.HandOver(int host) -> hosts.get(host).handOver();
+            case Trouble.Handover(int host) -> hosts.get(host).handOver();
             case Trouble.Stall(int host, long nanos) -> hosts.get(host).stall(nanos, true);
             case Trouble.Pause(int host, long nanos) -> hosts.get(host).stall(nanos, false);
             case Trouble.Split(int parts) -> hosts.forEach(h -> h.part = parts >> h.index & 1);
@@ -246,11 +247,11 @@ final class Simulation {
                 boolean isNew = foreignPriority < 0;
                 foreignPriority = priority;
                 if (isNew) {
-                    foreignAdvert();
+                    foreignAdvertisement();
                 }
             }
         }
-        // Adverts that are on their way while the link is slow arrive up to two intervals later.
+        // Advertisements that are on their way while the link is slow arrive up to two intervals later.
         troubledUntil = Math.max(troubledUntil, now + 2 * interval);
     }
 
@@ -287,7 +288,7 @@ final class Simulation {
             return;
         }
         while (now - master.advertisedAt <= maxDelay) {
-            // An advert still on its way could overtake the resignation and take it back.
+            // An advertisement still on its way could overtake the resignation and take it back.
             runUntil(now + maxDelay);
         }
         int part = master.part;
@@ -348,7 +349,7 @@ final class Simulation {
             master.handOver();
         }
         if (others.isEmpty()) {
-            runUntil(now + withDrift(longestHandOver()));
+            runUntil(now + withDrift(longestHandover()));
             check(master.isMaster() != forGood, master, " was followed by nobody");
             check(master.holdsAddresses != forGood, master, " was followed by nobody, holds: ", master.holdsAddresses);
             return;
@@ -356,18 +357,18 @@ final class Simulation {
         // Of two that follow at once the one that gives way may be heard last, and a short interval of its own makes us
         // wait for the other one for too short a time.
         boolean sameInterval = others.stream()
-                        .map(h -> h.settings.advertIntervalNanos())
+                        .map(h -> h.settings.advertisementIntervalNanos())
                         .distinct()
                         .count()
                 == 1;
         long followed = now + withDrift(skew) + 3 * maxDelay;
         if (schedule.signed()) {
-            followed += withDrift(longestHandOver());
+            followed += withDrift(longestHandover());
         } else if (others.stream().anyMatch(Host::hasNoOtherAddress)) {
-            // Heard from its second advert on.
+            // Heard from its second advertisement on.
             followed += withDrift(interval);
         }
-        long over = followed + withDrift(longestHandOver());
+        long over = followed + withDrift(longestHandover());
         while (now < over && !steps.isEmpty()) {
             runUntil(Math.min(over, Math.max(now, steps.element().at())));
             check(
@@ -381,7 +382,7 @@ final class Simulation {
         check(!master.holdsAddresses || !sameInterval, master, " still or again holds the addresses");
     }
 
-    /** Who wakes up after the adverts of a living MASTER were lost on it must not take over. */
+    /** Who wakes up after the advertisements of a living MASTER were lost on it must not take over. */
     private void letBackupsSleep() {
         long before = lastTransition;
         for (Host host : hosts) {
@@ -436,12 +437,12 @@ final class Simulation {
     }
 
     /** Of another virtual router, which all hosts hear. */
-    private void foreignAdvert() {
+    private void foreignAdvertisement() {
         if (foreignPriority >= 0) {
             RouterSettings any = schedule.hosts().getFirst();
             ByteBuffer message = encode(any, FOREIGN_ROUTER, foreignPriority, FOREIGN_VIPS);
             hosts.forEach(host -> host.receive(FOREIGN_ROUTER, message));
-            schedule(now + interval, this::foreignAdvert);
+            schedule(now + interval, this::foreignAdvertisement);
         }
     }
 
@@ -452,7 +453,7 @@ final class Simulation {
                 settings.version(),
                 VRID,
                 priority,
-                settings.advertIntervalNanos(),
+                settings.advertisementIntervalNanos(),
                 addresses,
                 new Authentication.None());
         AdvertisementWriter.encode(advertisement, source, Advertisement.GROUP_IPV4, message);
@@ -472,7 +473,8 @@ final class Simulation {
             if (receiver == sender || receiver.part != sender.part || sender.mute || receiver.deaf) {
                 continue;
             }
-            // The fate of an advert does not depend on earlier ones, or a shrunk schedule would be another story.
+            // The fate of an advertisement does not depend on earlier ones, or a shrunk schedule would be another
+            // story.
             long fate = draw(sender.index, receiver.index, sender.messages);
             boolean lost = (fate >>> 10 & 0x3FF) < lossPermille * 1024L / 1000;
             int copies = lost ? 0 : (fate & 0x3F) == 0 ? 2 : 1;
@@ -484,7 +486,7 @@ final class Simulation {
         }
     }
 
-    /** Gratuitous ARP and its like: as late and as unreliable as adverts. */
+    /** Gratuitous ARP and its like: as late and as unreliable as advertisements. */
     private void announce(Host sender) {
         sender.announcements++;
         for (Host receiver : hosts) {
@@ -554,9 +556,9 @@ final class Simulation {
         private boolean hearsClaimant;
 
         private long messages;
-        private long adverts;
+        private long advertisements;
         private long occasions;
-        private long lastAdvert;
+        private long lastAdvertisement;
         private long advertisedAt;
         private long announcements;
         private long leftMasterAt;
@@ -639,7 +641,7 @@ final class Simulation {
         /** Nobody can take an address from a host that has no other one; the engine refuses. */
         void handOver() {
             if (!hasNoOtherAddress()) {
-                happens(new VrrpEvent.HandOver());
+                happens(new VrrpEvent.Handover());
             }
         }
 
@@ -695,30 +697,30 @@ final class Simulation {
             mute = false;
         }
 
-        void reload(long advertInterval, boolean preempt) {
+        void reload(long advertisementInterval, boolean preempt) {
             occur(() -> {
-                reconfigure(settings.source(), advertInterval, preempt);
+                reconfigure(settings.source(), advertisementInterval, preempt);
                 happens(new VrrpEvent.StandForElection());
             });
         }
 
         void readdress(IpAddress source) {
             if (!hasNoOtherAddress()) {
-                occur(() -> reconfigure(source, settings.advertIntervalNanos(), settings.preempt()));
+                occur(() -> reconfigure(source, settings.advertisementIntervalNanos(), settings.preempt()));
             }
         }
 
-        private void reconfigure(IpAddress source, long advertInterval, boolean preempt) {
+        private void reconfigure(IpAddress source, long advertisementInterval, boolean preempt) {
             settings = TestSettings.of(
                     settings.version(),
                     source,
                     settings.priority(),
-                    advertInterval,
+                    advertisementInterval,
                     preempt,
                     settings.preemptDelayNanos(),
                     settings.initialState(),
-                    settings.lowerPriorityNoAdvert(),
-                    settings.higherPrioritySendAdvert(),
+                    settings.lowerPriorityNoAdvertisement(),
+                    settings.higherPrioritySendAdvertisement(),
                     settings.phaseNanos());
             happens(new VrrpEvent.Reconfigured(settings));
         }
@@ -744,7 +746,7 @@ final class Simulation {
             }
             // Half of the hosts are mute by a packet filter of their own, which they know of.
             router.setCanSend(!mute || index % 2 == 0);
-            obey(new VrrpEvent.AdvertReceived(reader.priority(), source, reader.intervalNanos()));
+            obey(new VrrpEvent.AdvertisementReceived(reader.priority(), source, reader.intervalNanos()));
         }
 
         /** By its signature, as the engine does it; asks and answers where clocks differ. */
@@ -763,8 +765,8 @@ final class Simulation {
                 }
                 return false;
             }
-            if (hmac.messageKind() != HmacAuthentication.MessageKind.ADVERT) {
-                if (isMaster() && !(resigned && hmac.hasAskedSinceLastAdvert()) && hmac.answer()) {
+            if (hmac.messageKind() != HmacAuthentication.MessageKind.ADVERTISEMENT) {
+                if (isMaster() && !(resigned && hmac.hasAskedSinceLastAdvertisement()) && hmac.answer()) {
                     broadcast(this, resigned ? 0 : router.effectivePriority());
                 }
                 return false;
@@ -777,7 +779,7 @@ final class Simulation {
             askAgainAt = now + router.activeIntervalNanos() / 8;
         }
 
-        /** Something other than an advert or the timer; a stalled process hears of it when it goes on. */
+        /** Something other than an advertisement or the timer; a stalled process hears of it when it goes on. */
         void happens(VrrpEvent event) {
             occur(() -> {
                 occasions++;
@@ -851,7 +853,7 @@ final class Simulation {
                 note(this + " -> " + action);
             }
             switch (action) {
-                case SendAdvert(int priority) -> sendAdvert(priority);
+                case SendAdvertisement(int priority) -> sendAdvertisement(priority);
                 case AcquireAddresses() -> {
                     check(isMaster(), this, " acquires as no master");
                     check(!holdsAddresses || handedOver, this, " acquires twice");
@@ -876,29 +878,30 @@ final class Simulation {
                     state = to;
                     lastTransition = now;
                     occasions++;
-                    lastAdvert = localTime();
+                    lastAdvertisement = localTime();
                     transitions.accept(reason);
                 }
             }
         }
 
-        private void sendAdvert(int priority) {
+        private void sendAdvertisement(int priority) {
             check(isMaster(), this, " advertises");
             check(priority == 0 || router.state() == VrrpState.MASTER, this, " advertises while leaving");
             check(priority == 0 || priority == router.effectivePriority(), this, " sends the priority ", priority);
             check(priority == 0 || !router.isHandingOver(), this, " has resigned and advertises");
             handedOver |= router.isHandingOver();
-            long patience = handedOver ? HandOver.waitNanos(settings) : 0;
+            long patience = handedOver ? Handover.waitNanos(settings) : 0;
             check(
-                    localTime() - lastAdvert <= TimerMath.masterDownNanos(settings.version(), 1, interval) + patience,
+                    localTime() - lastAdvertisement
+                            <= TimerMath.masterDownNanos(settings.version(), 1, interval) + patience,
                     this,
                     " slept and speaks before it has listened");
-            lastAdvert = localTime();
+            lastAdvertisement = localTime();
             advertisedAt = now;
-            adverts++;
+            advertisements++;
             // By its timer, and twice in each interval of a rival.
             long accountedFor = 8 + 4 * now / schedule.shortest() + 2 * occasions;
-            check(adverts <= accountedFor, this, " sends too many adverts");
+            check(advertisements <= accountedFor, this, " sends too many advertisements");
             broadcast(this, priority);
         }
 

@@ -7,30 +7,30 @@ import dev.holdfast.vrrp.wire.VrrpVersion;
 public final class TestSettings {
     private TestSettings() {}
 
-    /** Uses the three missed adverts of RFC 9568. */
+    /** Uses the three missed advertisements of RFC 9568. */
     public static RouterSettings of(
             VrrpVersion version,
             IpAddress source,
             int priority,
-            long advertIntervalNanos,
+            long advertisementIntervalNanos,
             boolean preempt,
             long preemptDelayNanos,
             VrrpState initialState,
-            boolean lowerPriorityNoAdvert,
-            boolean higherPrioritySendAdvert,
+            boolean lowerPriorityNoAdvertisement,
+            boolean higherPrioritySendAdvertisement,
             long phaseNanos) {
         return new RouterSettings(
                 version,
                 source,
                 priority,
-                advertIntervalNanos,
+                advertisementIntervalNanos,
                 preempt,
                 preemptDelayNanos,
                 initialState,
-                lowerPriorityNoAdvert,
-                higherPrioritySendAdvert,
+                lowerPriorityNoAdvertisement,
+                higherPrioritySendAdvertisement,
                 phaseNanos,
-                RouterSettings.DEFAULT_DOWN_TIMER_ADVERTS);
+                RouterSettings.DEFAULT_DOWN_TIMER_ADVERTISEMENTS);
     }
 
     /** Uses the defaults: answers every other MASTER, also one that wins, and has phase 0. */
@@ -38,7 +38,7 @@ public final class TestSettings {
             VrrpVersion version,
             IpAddress source,
             int priority,
-            long advertIntervalNanos,
+            long advertisementIntervalNanos,
             boolean preempt,
             long preemptDelayNanos,
             VrrpState initialState) {
@@ -46,7 +46,7 @@ public final class TestSettings {
                 version,
                 source,
                 priority,
-                advertIntervalNanos,
+                advertisementIntervalNanos,
                 preempt,
                 preemptDelayNanos,
                 initialState,

@@ -22,7 +22,7 @@ record Trouble(long at, Kind kind) implements Comparable<Trouble> {
     record Leave(int host) implements Kind {}
 
     /** An operator has the host hand over. */
-    record HandOver(int host) implements Kind {}
+    record Handover(int host) implements Kind {}
 
     /** The process stands still, as after SIGSTOP or in a long collection; its socket fills up meanwhile. */
     record Stall(int host, long nanos) implements Kind {}
@@ -36,10 +36,10 @@ record Trouble(long at, Kind kind) implements Comparable<Trouble> {
     /** The link is whole again. */
     record Mend() implements Kind {}
 
-    /** From now on so many adverts of a thousand are lost. */
+    /** From now on so many advertisements of a thousand are lost. */
     record Lose(int permille) implements Kind {}
 
-    /** From now on adverts are so late that they overtake each other. */
+    /** From now on advertisements are so late that they overtake each other. */
     record Slow(boolean on) implements Kind {}
 
     /** Nothing reaches this host, what it says reaches the others. */

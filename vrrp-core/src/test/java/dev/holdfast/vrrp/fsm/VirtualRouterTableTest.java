@@ -19,12 +19,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.holdfast.vrrp.fsm.VrrpAction.AcquireAddresses;
 import dev.holdfast.vrrp.fsm.VrrpAction.Announce;
 import dev.holdfast.vrrp.fsm.VrrpAction.ReleaseAddresses;
-import dev.holdfast.vrrp.fsm.VrrpAction.SendAdvert;
+import dev.holdfast.vrrp.fsm.VrrpAction.SendAdvertisement;
 import dev.holdfast.vrrp.fsm.VrrpAction.StateChanged;
-import dev.holdfast.vrrp.fsm.VrrpEvent.AdvertReceived;
+import dev.holdfast.vrrp.fsm.VrrpEvent.AdvertisementReceived;
 import dev.holdfast.vrrp.fsm.VrrpEvent.FaultCleared;
 import dev.holdfast.vrrp.fsm.VrrpEvent.FaultRaised;
-import dev.holdfast.vrrp.fsm.VrrpEvent.HandOver;
+import dev.holdfast.vrrp.fsm.VrrpEvent.Handover;
 import dev.holdfast.vrrp.fsm.VrrpEvent.Leave;
 import dev.holdfast.vrrp.fsm.VrrpEvent.PriorityChanged;
 import dev.holdfast.vrrp.fsm.VrrpEvent.Reconfigured;
@@ -45,7 +45,7 @@ import org.junit.jupiter.params.provider.FieldSource;
 
 /**
  * Every state with every event: where it leads, what it does, and when the timer is due then. Version 3, priority 100,
- * adverts every second, own address 10.0.0.5, preempting.
+ * advertisements every second, own address 10.0.0.5, preempting.
  */
 class VirtualRouterTableTest {
     /** A clock may start anywhere; this one steps over zero in the middle. */
@@ -64,8 +64,8 @@ class VirtualRouterTableTest {
     private static final IpAddress OWN = IpAddress.parse("10.0.0.5");
     private static final IpAddress HIGHER = IpAddress.parse("10.0.0.6");
 
-    private static final SendAdvert ADVERT = new SendAdvert(100);
-    private static final SendAdvert RESIGN = new SendAdvert(0);
+    private static final SendAdvertisement ADVERTISEMENT = new SendAdvertisement(100);
+    private static final SendAdvertisement RESIGN = new SendAdvertisement(0);
     private static final AcquireAddresses ACQUIRE = new AcquireAddresses();
     private static final ReleaseAddresses RELEASE = new ReleaseAddresses();
     private static final Announce ANNOUNCE = new Announce();
@@ -97,9 +97,9 @@ class VirtualRouterTableTest {
 
     static final List<Row> ROWS = List.of(
             row(INIT, 0, new Start(), BACKUP, MASTER_DOWN_TIME, changed(INIT, BACKUP, STARTED)),
-            row(INIT, 0, advert(0, HIGHER), INIT, NEVER),
-            row(INIT, 0, advert(200, HIGHER), INIT, NEVER),
-            row(INIT, 0, advert(50, HIGHER), INIT, NEVER),
+            row(INIT, 0, advertisement(0, HIGHER), INIT, NEVER),
+            row(INIT, 0, advertisement(200, HIGHER), INIT, NEVER),
+            row(INIT, 0, advertisement(50, HIGHER), INIT, NEVER),
             row(INIT, 0, new TimerExpired(), INIT, NEVER),
             row(INIT, 0, new PriorityChanged(50), INIT, NEVER),
             row(INIT, 0, new PriorityChanged(255), INIT, NEVER),
@@ -108,21 +108,21 @@ class VirtualRouterTableTest {
             row(INIT, 0, new Reconfigured(SLOWER), INIT, NEVER),
             row(INIT, 0, new Stop(), INIT, NEVER),
             row(INIT, 0, new Leave(), INIT, NEVER),
-            row(INIT, 0, new HandOver(), INIT, NEVER),
+            row(INIT, 0, new Handover(), INIT, NEVER),
             row(INIT, 0, new SuccessorAnnounced(), INIT, NEVER),
             row(INIT, 0, new StandForElection(), INIT, NEVER),
             //
             row(BACKUP, SECOND, new Start(), BACKUP, MASTER_DOWN_TIME - SECOND),
-            row(BACKUP, SECOND, advert(0, LOWER), BACKUP, SKEW),
-            row(BACKUP, SECOND, advert(0, OWN), BACKUP, MASTER_DOWN_TIME - SECOND),
-            row(BACKUP, SECOND, advert(101, LOWER), BACKUP, MASTER_DOWN_TIME),
-            row(BACKUP, SECOND, advert(255, LOWER), BACKUP, MASTER_DOWN_TIME),
-            row(BACKUP, SECOND, advert(100, LOWER), BACKUP, MASTER_DOWN_TIME),
-            row(BACKUP, SECOND, advert(100, HIGHER), BACKUP, MASTER_DOWN_TIME),
-            row(BACKUP, SECOND, advert(100, OWN), BACKUP, MASTER_DOWN_TIME - SECOND),
-            row(BACKUP, SECOND, advert(99, HIGHER), BACKUP, MASTER_DOWN_TIME - SECOND),
-            row(BACKUP, SECOND, advert(1, HIGHER), BACKUP, MASTER_DOWN_TIME - SECOND),
-            row(BACKUP, SECOND, new AdvertReceived(101, LOWER, 2 * SECOND), BACKUP, 2 * MASTER_DOWN_TIME),
+            row(BACKUP, SECOND, advertisement(0, LOWER), BACKUP, SKEW),
+            row(BACKUP, SECOND, advertisement(0, OWN), BACKUP, MASTER_DOWN_TIME - SECOND),
+            row(BACKUP, SECOND, advertisement(101, LOWER), BACKUP, MASTER_DOWN_TIME),
+            row(BACKUP, SECOND, advertisement(255, LOWER), BACKUP, MASTER_DOWN_TIME),
+            row(BACKUP, SECOND, advertisement(100, LOWER), BACKUP, MASTER_DOWN_TIME),
+            row(BACKUP, SECOND, advertisement(100, HIGHER), BACKUP, MASTER_DOWN_TIME),
+            row(BACKUP, SECOND, advertisement(100, OWN), BACKUP, MASTER_DOWN_TIME - SECOND),
+            row(BACKUP, SECOND, advertisement(99, HIGHER), BACKUP, MASTER_DOWN_TIME - SECOND),
+            row(BACKUP, SECOND, advertisement(1, HIGHER), BACKUP, MASTER_DOWN_TIME - SECOND),
+            row(BACKUP, SECOND, new AdvertisementReceived(101, LOWER, 2 * SECOND), BACKUP, 2 * MASTER_DOWN_TIME),
             row(BACKUP, MASTER_DOWN_TIME - 1, new TimerExpired(), BACKUP, 1),
             row(
                     BACKUP,
@@ -131,7 +131,7 @@ class VirtualRouterTableTest {
                     MASTER,
                     SECOND,
                     changed(BACKUP, MASTER, MASTER_DOWN),
-                    ADVERT,
+                    ADVERTISEMENT,
                     ACQUIRE,
                     ANNOUNCE),
             row(
@@ -141,7 +141,7 @@ class VirtualRouterTableTest {
                     MASTER,
                     SECOND,
                     changed(BACKUP, MASTER, MASTER_DOWN),
-                    ADVERT,
+                    ADVERTISEMENT,
                     ACQUIRE,
                     ANNOUNCE),
             // So late that a living MASTER must have spoken meanwhile: listens again.
@@ -156,7 +156,7 @@ class VirtualRouterTableTest {
                     MASTER,
                     SECOND,
                     changed(BACKUP, MASTER, ADDRESS_OWNER),
-                    new SendAdvert(255),
+                    new SendAdvertisement(255),
                     ACQUIRE,
                     ANNOUNCE),
             row(BACKUP, SECOND, new FaultRaised(TRACKER_FAILED), FAULT, NEVER, changed(BACKUP, FAULT, TRACKER_FAILED)),
@@ -171,59 +171,66 @@ class VirtualRouterTableTest {
                     MASTER,
                     SECOND,
                     changed(BACKUP, MASTER, ADDRESS_OWNER),
-                    new SendAdvert(255),
+                    new SendAdvertisement(255),
                     ACQUIRE,
                     ANNOUNCE),
             row(BACKUP, SECOND, new Stop(), INIT, NEVER, changed(BACKUP, INIT, STOPPED)),
             row(BACKUP, SECOND, new Leave(), INIT, NEVER, changed(BACKUP, INIT, STOPPED)),
-            row(BACKUP, SECOND, new HandOver(), BACKUP, MASTER_DOWN_TIME - SECOND),
+            row(BACKUP, SECOND, new Handover(), BACKUP, MASTER_DOWN_TIME - SECOND),
             row(BACKUP, SECOND, new SuccessorAnnounced(), BACKUP, MASTER_DOWN_TIME - SECOND),
             row(BACKUP, SECOND, new StandForElection(), BACKUP, MASTER_DOWN_TIME - SECOND),
             //
             row(MASTER, 1, new Start(), MASTER, SECOND - 1),
-            row(MASTER, 1, advert(0, LOWER), MASTER, SECOND, ADVERT),
-            row(MASTER, 1, advert(0, HIGHER), MASTER, SECOND, ADVERT),
-            row(MASTER, 1, advert(99, HIGHER), MASTER, SECOND, ADVERT, ANNOUNCE),
-            row(MASTER, 1, advert(100, LOWER), MASTER, SECOND, ADVERT, ANNOUNCE),
-            row(MASTER, 1, advert(100, OWN), MASTER, SECOND - 1),
-            row(MASTER, 1, advert(200, OWN), MASTER, SECOND - 1),
+            row(MASTER, 1, advertisement(0, LOWER), MASTER, SECOND, ADVERTISEMENT),
+            row(MASTER, 1, advertisement(0, HIGHER), MASTER, SECOND, ADVERTISEMENT),
+            row(MASTER, 1, advertisement(99, HIGHER), MASTER, SECOND, ADVERTISEMENT, ANNOUNCE),
+            row(MASTER, 1, advertisement(100, LOWER), MASTER, SECOND, ADVERTISEMENT, ANNOUNCE),
+            row(MASTER, 1, advertisement(100, OWN), MASTER, SECOND - 1),
+            row(MASTER, 1, advertisement(200, OWN), MASTER, SECOND - 1),
             row(
                     MASTER,
                     1,
-                    advert(100, HIGHER),
+                    advertisement(100, HIGHER),
                     BACKUP,
                     MASTER_DOWN_TIME,
-                    ADVERT,
+                    ADVERTISEMENT,
                     changed(MASTER, BACKUP, HIGHER_ADDRESS),
                     RELEASE),
             row(
                     MASTER,
                     1,
-                    advert(101, LOWER),
+                    advertisement(101, LOWER),
                     BACKUP,
                     MASTER_DOWN_TIME,
-                    ADVERT,
+                    ADVERTISEMENT,
                     changed(MASTER, BACKUP, HIGHER_PRIORITY),
                     RELEASE),
             row(
                     MASTER,
                     1,
-                    new AdvertReceived(101, LOWER, 2 * SECOND),
+                    new AdvertisementReceived(101, LOWER, 2 * SECOND),
                     BACKUP,
                     2 * MASTER_DOWN_TIME,
-                    ADVERT,
+                    ADVERTISEMENT,
                     changed(MASTER, BACKUP, HIGHER_PRIORITY),
                     RELEASE),
             row(MASTER, SECOND - 1, new TimerExpired(), MASTER, 1),
-            row(MASTER, SECOND, new TimerExpired(), MASTER, SECOND, ADVERT),
+            row(MASTER, SECOND, new TimerExpired(), MASTER, SECOND, ADVERTISEMENT),
             // A late one does not put off the next one; those that are due already are left out.
-            row(MASTER, SECOND + SECOND / 4, new TimerExpired(), MASTER, SECOND - SECOND / 4, ADVERT),
-            row(MASTER, MASTER_DOWN_TIME, new TimerExpired(), MASTER, 4 * SECOND - MASTER_DOWN_TIME, ADVERT),
+            row(MASTER, SECOND + SECOND / 4, new TimerExpired(), MASTER, SECOND - SECOND / 4, ADVERTISEMENT),
+            row(MASTER, MASTER_DOWN_TIME, new TimerExpired(), MASTER, 4 * SECOND - MASTER_DOWN_TIME, ADVERTISEMENT),
             // One that slept gives up before anything else, and says nothing.
             row(MASTER, SLEPT, new TimerExpired(), BACKUP, MASTER_DOWN_TIME, changed(MASTER, BACKUP, STALLED), RELEASE),
-            row(MASTER, SLEPT, advert(50, LOWER), BACKUP, MASTER_DOWN_TIME, changed(MASTER, BACKUP, STALLED), RELEASE),
-            row(MASTER, SLEPT, advert(0, LOWER), BACKUP, SKEW, changed(MASTER, BACKUP, STALLED), RELEASE),
-            row(MASTER, SLEPT, advert(200, OWN), MASTER, SECOND - SLEPT),
+            row(
+                    MASTER,
+                    SLEPT,
+                    advertisement(50, LOWER),
+                    BACKUP,
+                    MASTER_DOWN_TIME,
+                    changed(MASTER, BACKUP, STALLED),
+                    RELEASE),
+            row(MASTER, SLEPT, advertisement(0, LOWER), BACKUP, SKEW, changed(MASTER, BACKUP, STALLED), RELEASE),
+            row(MASTER, SLEPT, advertisement(200, OWN), MASTER, SECOND - SLEPT),
             row(
                     MASTER,
                     SLEPT,
@@ -258,9 +265,9 @@ class VirtualRouterTableTest {
                     changed(MASTER, BACKUP, STALLED),
                     RELEASE,
                     changed(BACKUP, INIT, STOPPED)),
-            row(MASTER, 1, new PriorityChanged(50), MASTER, SECOND, new SendAdvert(50)),
-            row(MASTER, 1, new PriorityChanged(150), MASTER, SECOND, new SendAdvert(150)),
-            row(MASTER, 1, new PriorityChanged(255), MASTER, SECOND, new SendAdvert(255)),
+            row(MASTER, 1, new PriorityChanged(50), MASTER, SECOND, new SendAdvertisement(50)),
+            row(MASTER, 1, new PriorityChanged(150), MASTER, SECOND, new SendAdvertisement(150)),
+            row(MASTER, 1, new PriorityChanged(255), MASTER, SECOND, new SendAdvertisement(255)),
             row(MASTER, 1, new PriorityChanged(100), MASTER, SECOND - 1),
             row(
                     MASTER,
@@ -273,14 +280,14 @@ class VirtualRouterTableTest {
                     RELEASE),
             row(MASTER, 1, new FaultCleared(), MASTER, SECOND - 1),
             row(MASTER, 1, new Reconfigured(SETTINGS), MASTER, SECOND - 1),
-            row(MASTER, 1, new Reconfigured(SLOWER), MASTER, 2 * SECOND, ADVERT),
-            row(MASTER, 1, new Reconfigured(STRONGER), MASTER, SECOND, new SendAdvert(200)),
+            row(MASTER, 1, new Reconfigured(SLOWER), MASTER, 2 * SECOND, ADVERTISEMENT),
+            row(MASTER, 1, new Reconfigured(STRONGER), MASTER, SECOND, new SendAdvertisement(200)),
             row(MASTER, 1, new Stop(), INIT, NEVER, RESIGN, changed(MASTER, INIT, STOPPED), RELEASE),
             row(MASTER, 1, new Leave(), MASTER, SUCCESSOR_TIME, RESIGN),
-            row(MASTER, 1, new HandOver(), MASTER, SUCCESSOR_TIME, RESIGN),
+            row(MASTER, 1, new Handover(), MASTER, SUCCESSOR_TIME, RESIGN),
             row(MASTER, 1, new SuccessorAnnounced(), MASTER, SECOND - 1),
             row(MASTER, 1, new StandForElection(), MASTER, SECOND - 1),
-            row(MASTER, SLEPT, new HandOver(), BACKUP, MASTER_DOWN_TIME, changed(MASTER, BACKUP, STALLED), RELEASE),
+            row(MASTER, SLEPT, new Handover(), BACKUP, MASTER_DOWN_TIME, changed(MASTER, BACKUP, STALLED), RELEASE),
             row(
                     MASTER,
                     SLEPT,
@@ -292,9 +299,9 @@ class VirtualRouterTableTest {
                     changed(BACKUP, INIT, STOPPED)),
             //
             row(FAULT, 1, new Start(), FAULT, NEVER),
-            row(FAULT, 1, advert(0, HIGHER), FAULT, NEVER),
-            row(FAULT, 1, advert(200, HIGHER), FAULT, NEVER),
-            row(FAULT, 1, advert(50, HIGHER), FAULT, NEVER),
+            row(FAULT, 1, advertisement(0, HIGHER), FAULT, NEVER),
+            row(FAULT, 1, advertisement(200, HIGHER), FAULT, NEVER),
+            row(FAULT, 1, advertisement(50, HIGHER), FAULT, NEVER),
             row(FAULT, 10 * SECOND, new TimerExpired(), FAULT, NEVER),
             row(FAULT, 1, new PriorityChanged(200), FAULT, NEVER),
             row(FAULT, 1, new PriorityChanged(255), FAULT, NEVER),
@@ -303,7 +310,7 @@ class VirtualRouterTableTest {
             row(FAULT, 1, new Reconfigured(SLOWER), FAULT, NEVER),
             row(FAULT, 1, new Stop(), INIT, NEVER, changed(FAULT, INIT, STOPPED)),
             row(FAULT, 1, new Leave(), INIT, NEVER, changed(FAULT, INIT, STOPPED)),
-            row(FAULT, 1, new HandOver(), FAULT, NEVER),
+            row(FAULT, 1, new Handover(), FAULT, NEVER),
             row(FAULT, 1, new SuccessorAnnounced(), FAULT, NEVER),
             row(FAULT, 1, new StandForElection(), FAULT, NEVER));
 
@@ -359,8 +366,8 @@ class VirtualRouterTableTest {
         return new Row(from, after, event, to, due, List.of(actions));
     }
 
-    private static VrrpEvent advert(int priority, IpAddress source) {
-        return new AdvertReceived(priority, source, SECOND);
+    private static VrrpEvent advertisement(int priority, IpAddress source) {
+        return new AdvertisementReceived(priority, source, SECOND);
     }
 
     private static StateChanged changed(VrrpState from, VrrpState to, TransitionReason reason) {

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.within;
 
-import dev.holdfast.vrrp.fsm.VrrpAction.SendAdvert;
+import dev.holdfast.vrrp.fsm.VrrpAction.SendAdvertisement;
 import dev.holdfast.vrrp.fsm.VrrpAction.StateChanged;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.net.IpFamily;
@@ -30,7 +30,7 @@ class VirtualRouterTest {
     void higherPriorityPreempts() {
         VirtualRouter router = started(v3(150));
         for (int i = 1; i <= 3; i++) {
-            advert(router, T0 + i * SECOND, 100, SECOND);
+            advertisement(router, T0 + i * SECOND, 100, SECOND);
         }
         long due = T0 + 3 * SECOND + 106 * SECOND / 256;
         assertThat(router.deadlineNanos()).isEqualTo(due);
@@ -46,7 +46,7 @@ class VirtualRouterTest {
         VirtualRouter router = started(v3(150));
         router.setInDoubt(true);
         for (int i = 1; i <= 20; i++) {
-            advert(router, T0 + i * SECOND, 100, SECOND);
+            advertisement(router, T0 + i * SECOND, 100, SECOND);
             router.timerExpired(T0 + i * SECOND + SECOND / 2);
         }
         assertThat(router.state()).isEqualTo(VrrpState.BACKUP);
@@ -57,13 +57,13 @@ class VirtualRouterTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 100})
-    void takesOverAfterLowerBackupWhileHealthIsUnknown(int lastAdvert) {
+    void takesOverAfterLowerBackupWhileHealthIsUnknown(int lastAdvertisement) {
         VirtualRouter doubting = started(v3(150));
         VirtualRouter healthy = started(v3(80));
         doubting.setInDoubt(true);
         for (VirtualRouter router : List.of(doubting, healthy)) {
-            advert(router, T0 + SECOND, 100, SECOND);
-            advert(router, T0 + 2 * SECOND, lastAdvert, SECOND);
+            advertisement(router, T0 + SECOND, 100, SECOND);
+            advertisement(router, T0 + 2 * SECOND, lastAdvertisement, SECOND);
         }
         assertThat(doubting.deadlineNanos() - healthy.deadlineNanos())
                 .isCloseTo(79 * SECOND / 256 + 106 * (SECOND / 5) / 256, within(1L));
@@ -71,14 +71,14 @@ class VirtualRouterTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 110})
-    void lastResortsTakeOverInOrderOfConfiguredPriority(int lastAdvert) {
+    void lastResortsTakeOverInOrderOfConfiguredPriority(int lastAdvertisement) {
         VirtualRouter first = started(v3(100));
         VirtualRouter second = started(v3(90));
         for (VirtualRouter router : List.of(first, second)) {
             router.setInDoubt(true);
             router.priorityChanged(T0, 1);
-            advert(router, T0 + SECOND, 110, SECOND);
-            advert(router, T0 + 2 * SECOND, lastAdvert, SECOND);
+            advertisement(router, T0 + SECOND, 110, SECOND);
+            advertisement(router, T0 + 2 * SECOND, lastAdvertisement, SECOND);
         }
         assertThat(second.deadlineNanos() - first.deadlineNanos()).isEqualTo(7_812_500);
     }
@@ -89,10 +89,10 @@ class VirtualRouterTest {
         router.timerExpired(router.deadlineNanos());
         long now = router.deadlineNanos();
         router.setCanSend(false);
-        advert(router, now, 100, SECOND);
+        advertisement(router, now, 100, SECOND);
         assertThat(lastChange().reason()).isEqualTo(TransitionReason.NOT_HEARD);
         for (int i = 1; i <= 20; i++) {
-            advert(router, now + i * SECOND, 100, SECOND);
+            advertisement(router, now + i * SECOND, 100, SECOND);
             router.timerExpired(now + i * SECOND + SECOND / 2);
         }
         assertThat(router.state()).isEqualTo(VrrpState.BACKUP);
@@ -102,10 +102,10 @@ class VirtualRouterTest {
     }
 
     @Test
-    void waitsForConfiguredNumberOfMissedAdverts() {
+    void waitsForConfiguredNumberOfMissedAdvertisements() {
         VirtualRouter router = started(
                 new RouterSettings(VrrpVersion.V3, OWN, 100, SECOND, true, 0, VrrpState.BACKUP, false, true, 0, 10));
-        advert(router, T0, 200, SECOND / 10);
+        advertisement(router, T0, 200, SECOND / 10);
 
         assertThat(router.deadlineNanos()).isEqualTo(T0 + SECOND + 156 * (SECOND / 10) / 256);
     }
@@ -126,8 +126,8 @@ class VirtualRouterTest {
     @Test
     void takesOverSkewTimeAfterResignation() {
         VirtualRouter router = started(v3(100));
-        advert(router, T0 + SECOND, 200, SECOND / 10);
-        advert(router, T0 + SECOND + MILLI, 0, SECOND);
+        advertisement(router, T0 + SECOND, 200, SECOND / 10);
+        advertisement(router, T0 + SECOND + MILLI, 0, SECOND);
         // The skew is one of the interval adopted before: a resignation has none of its own to adopt.
         long due = T0 + SECOND + MILLI + 156 * (SECOND / 10) / 256;
         assertThat(router.deadlineNanos()).isEqualTo(due);
@@ -140,9 +140,9 @@ class VirtualRouterTest {
     @Test
     void staysBackupIfSuccessorIsHeardAfterResignation() {
         VirtualRouter router = started(v3(100));
-        advert(router, T0, 200, SECOND);
-        advert(router, T0 + 1, 0, SECOND);
-        advert(router, T0 + 2, 150, SECOND);
+        advertisement(router, T0, 200, SECOND);
+        advertisement(router, T0 + 1, 0, SECOND);
+        advertisement(router, T0 + 2, 150, SECOND);
 
         router.timerExpired(T0 + SECOND);
         assertThat(router.state()).isEqualTo(VrrpState.BACKUP);
@@ -155,7 +155,7 @@ class VirtualRouterTest {
     void leavesLiveMasterAloneWithoutPreemption() {
         VirtualRouter router = started(TestSettings.of(VrrpVersion.V3, OWN, 150, SECOND, false, 0, VrrpState.BACKUP));
         for (int i = 1; i <= 20; i++) {
-            advert(router, T0 + i * SECOND, 100, SECOND);
+            advertisement(router, T0 + i * SECOND, 100, SECOND);
             router.timerExpired(T0 + i * SECOND + SECOND / 2);
         }
 
@@ -166,7 +166,7 @@ class VirtualRouterTest {
     @Test
     void replacesSilentMasterWithoutPreemption() {
         VirtualRouter router = started(TestSettings.of(VrrpVersion.V3, OWN, 150, SECOND, false, 0, VrrpState.BACKUP));
-        advert(router, T0, 100, SECOND);
+        advertisement(router, T0, 100, SECOND);
 
         router.timerExpired(T0 + 4 * SECOND);
 
@@ -179,7 +179,7 @@ class VirtualRouterTest {
         VirtualRouter router = started(settings);
         router.timerExpired(T0 + 4 * SECOND);
 
-        advert(router, T0 + 5 * SECOND, 101, SECOND);
+        advertisement(router, T0 + 5 * SECOND, 101, SECOND);
 
         assertThat(router.state()).isEqualTo(VrrpState.BACKUP);
     }
@@ -189,7 +189,7 @@ class VirtualRouterTest {
         // keepalived clears nopreempt and preempt_delay of an instance with initial state MASTER.
         VirtualRouter router =
                 started(TestSettings.of(VrrpVersion.V3, OWN, 150, SECOND, false, 60 * SECOND, VrrpState.MASTER));
-        advert(router, T0 + 3 * SECOND, 100, SECOND);
+        advertisement(router, T0 + 3 * SECOND, 100, SECOND);
 
         router.timerExpired(T0 + 4 * SECOND);
 
@@ -200,7 +200,7 @@ class VirtualRouterTest {
     void listensFirstDespiteInitialStateMaster() {
         VirtualRouter router = started(TestSettings.of(VrrpVersion.V2, OWN, 100, SECOND, true, 0, VrrpState.MASTER));
 
-        // keepalived 2.2.7, state MASTER, priority 100: first advert 3.6094 s after the start.
+        // keepalived 2.2.7, state MASTER, priority 100: first advertisement 3.6094 s after the start.
         assertThat(router.state()).isEqualTo(VrrpState.BACKUP);
         assertThat(router.deadlineNanos() - T0).isEqualTo(3_609_375_000L);
     }
@@ -212,7 +212,7 @@ class VirtualRouterTest {
         long now = T0;
         while (router.state() == VrrpState.BACKUP) {
             now += SECOND;
-            advert(router, now, 100, SECOND);
+            advertisement(router, now, 100, SECOND);
             router.timerExpired(now + SECOND / 2);
         }
 
@@ -225,7 +225,7 @@ class VirtualRouterTest {
     void replacesSilentMasterDuringPreemptDelay() {
         VirtualRouter router =
                 started(TestSettings.of(VrrpVersion.V3, OWN, 150, SECOND, true, 1000 * SECOND, VrrpState.BACKUP));
-        advert(router, T0 + SECOND, 100, SECOND);
+        advertisement(router, T0 + SECOND, 100, SECOND);
 
         router.timerExpired(T0 + 5 * SECOND);
 
@@ -236,10 +236,10 @@ class VirtualRouterTest {
     void higherPriorityRestartsPreemptDelay() {
         VirtualRouter router =
                 started(TestSettings.of(VrrpVersion.V3, OWN, 150, SECOND, true, 5 * SECOND, VrrpState.BACKUP));
-        advert(router, T0, 100, SECOND);
-        advert(router, T0 + 4 * SECOND, 200, SECOND);
-        advert(router, T0 + 5 * SECOND, 100, SECOND);
-        advert(router, T0 + 6 * SECOND, 100, SECOND);
+        advertisement(router, T0, 100, SECOND);
+        advertisement(router, T0 + 4 * SECOND, 200, SECOND);
+        advertisement(router, T0 + 5 * SECOND, 100, SECOND);
+        advertisement(router, T0 + 6 * SECOND, 100, SECOND);
 
         assertThat(router.deadlineNanos()).isEqualTo(T0 + 9 * SECOND + 106 * SECOND / 256);
     }
@@ -251,7 +251,7 @@ class VirtualRouterTest {
         assertThat(actions)
                 .containsExactly(
                         new StateChanged(VrrpState.INIT, VrrpState.MASTER, TransitionReason.ADDRESS_OWNER),
-                        new SendAdvert(255),
+                        new SendAdvertisement(255),
                         new VrrpAction.AcquireAddresses(),
                         new VrrpAction.Announce());
 
@@ -265,7 +265,7 @@ class VirtualRouterTest {
     void yieldedOwnerStaysBackupOnReload() {
         RouterSettings owner = TestSettings.of(VrrpVersion.V3, OWN, 255, SECOND, true, 0, VrrpState.BACKUP);
         VirtualRouter router = started(owner);
-        advert(router, T0 + 1, 255, SECOND);
+        advertisement(router, T0 + 1, 255, SECOND);
         assertThat(lastChange().reason()).isEqualTo(TransitionReason.HIGHER_ADDRESS);
 
         router.reconfigure(T0 + 2, TestSettings.of(VrrpVersion.V3, OWN, 255, SECOND, true, SECOND, VrrpState.BACKUP));
@@ -277,7 +277,7 @@ class VirtualRouterTest {
     void version3UsesMastersInterval() {
         VirtualRouter router = started(v3(100));
 
-        advert(router, T0, 200, 4 * SECOND);
+        advertisement(router, T0, 200, 4 * SECOND);
         assertThat(router.deadlineNanos() - T0).isEqualTo(4 * 3_609_375_000L);
         assertThat(router.masterDownNanos()).isEqualTo(4 * 3_609_375_000L);
 
@@ -289,15 +289,15 @@ class VirtualRouterTest {
     void version2UsesOwnInterval() {
         VirtualRouter router = started(TestSettings.of(VrrpVersion.V2, OWN, 100, SECOND, true, 0, VrrpState.BACKUP));
 
-        advert(router, T0, 200, 4 * SECOND);
+        advertisement(router, T0, 200, 4 * SECOND);
 
         assertThat(router.deadlineNanos() - T0).isEqualTo(3_609_375_000L);
     }
 
     @Test
-    void forgetsAdvertsHeardBeforeFault() {
+    void forgetsAdvertisementsHeardBeforeFault() {
         VirtualRouter router = started(v3(100));
-        advert(router, T0, 200, 40 * SECOND);
+        advertisement(router, T0, 200, 40 * SECOND);
         router.faultRaised(T0 + 1, TransitionReason.TRACKER_FAILED);
 
         router.faultCleared(T0 + 2);
@@ -320,28 +320,28 @@ class VirtualRouterTest {
     }
 
     @Test
-    void avoidsAdvertStormWithRival() {
+    void avoidsAdvertisementStormWithRival() {
         VirtualRouter router = started(v3(100));
         router.timerExpired(T0 + 4 * SECOND);
         actions.clear();
         for (int i = 0; i < 1000; i++) {
-            advert(router, T0 + 4 * SECOND + i * MILLI, 50, SECOND);
+            advertisement(router, T0 + 4 * SECOND + i * MILLI, 50, SECOND);
         }
 
-        assertThat(actions).filteredOn(new SendAdvert(100)::equals).hasSize(2);
+        assertThat(actions).filteredOn(new SendAdvertisement(100)::equals).hasSize(2);
         assertThat(actions).filteredOn(new VrrpAction.Announce()::equals).hasSize(1000);
     }
 
     @Test
-    void answersEachPeriodicAdvertOfFasterRival() {
+    void answersEachPeriodicAdvertisementOfFasterRival() {
         VirtualRouter router = started(v3(100));
         router.timerExpired(T0 + 4 * SECOND);
         actions.clear();
         for (int i = 0; i < 100; i++) {
-            advert(router, T0 + 4 * SECOND + i * 10L * MILLI, 50, 10 * MILLI);
+            advertisement(router, T0 + 4 * SECOND + i * 10L * MILLI, 50, 10 * MILLI);
         }
 
-        assertThat(actions).filteredOn(new SendAdvert(100)::equals).hasSize(100);
+        assertThat(actions).filteredOn(new SendAdvertisement(100)::equals).hasSize(100);
     }
 
     @Test
@@ -357,25 +357,25 @@ class VirtualRouterTest {
                         new VrrpAction.ReleaseAddresses());
         assertThat(router.deadlineNanos()).isEqualTo(T0 + 10 * SECOND + down);
 
-        advert(router, T0 + 11 * SECOND, 100, SECOND);
+        advertisement(router, T0 + 11 * SECOND, 100, SECOND);
         router.timerExpired(T0 + 10 * SECOND + down);
         assertThat(router.state()).isEqualTo(VrrpState.MASTER);
     }
 
     @Test
-    void stalledMasterYieldsToSuccessorWithoutAdvert() {
+    void stalledMasterYieldsToSuccessorWithoutAdvertisement() {
         VirtualRouter router = started(TestSettings.of(VrrpVersion.V3, OWN, 100, SECOND, false, 0, VrrpState.BACKUP));
         router.timerExpired(T0 + 4 * SECOND);
         actions.clear();
 
-        // The successor's adverts waited in the socket, the first thing it sees after waking up.
+        // The successor's advertisements waited in the socket, the first thing it sees after waking up.
         for (int i = 0; i < 3; i++) {
-            advert(router, T0 + 20 * SECOND, 50, SECOND);
+            advertisement(router, T0 + 20 * SECOND, 50, SECOND);
         }
         router.timerExpired(T0 + 20 * SECOND);
 
         assertThat(router.state()).isEqualTo(VrrpState.BACKUP);
-        assertThat(actions).filteredOn(SendAdvert.class::isInstance).isEmpty();
+        assertThat(actions).filteredOn(SendAdvertisement.class::isInstance).isEmpty();
         assertThat(lastChange().reason()).isEqualTo(TransitionReason.STALLED);
     }
 
@@ -391,10 +391,10 @@ class VirtualRouterTest {
     }
 
     @Test
-    void listensAgainAfterStallIfAdvertCameInBetween() {
+    void listensAgainAfterStallIfAdvertisementCameInBetween() {
         VirtualRouter router = started(v3(100));
         router.timerExpired(router.deadlineNanos() + 2 * SECOND);
-        advert(router, router.deadlineNanos() - 1, 200, SECOND);
+        advertisement(router, router.deadlineNanos() - 1, 200, SECOND);
 
         router.timerExpired(router.deadlineNanos() + 2 * SECOND);
 
@@ -402,9 +402,9 @@ class VirtualRouterTest {
     }
 
     @Test
-    void measuresStallFromLastAdvertSent() {
+    void measuresStallFromLastAdvertisementSent() {
         VirtualRouter router = started(v3(255));
-        // Late by nearly an interval: the beat says 0, the advert went out at 0.9 s.
+        // Late by nearly an interval: the beat says 0, the advertisement went out at 0.9 s.
         router.timerExpired(T0 + SECOND + 900 * MILLI);
 
         router.timerExpired(T0 + SECOND + 900 * MILLI + 3 * SECOND);
@@ -414,25 +414,26 @@ class VirtualRouterTest {
 
     @ParameterizedTest
     @CsvSource({
-        "false, false,  99, 'SendAdvert Announce'",
+        "false, false,  99, 'SendAdvertisement Announce'",
         "false, false, 100, 'StateChanged ReleaseAddresses'",
         "false, false, 101, 'StateChanged ReleaseAddresses'",
-        "false, false,   0, 'SendAdvert'",
+        "false, false,   0, 'SendAdvertisement'",
         "true,  false,  99, 'Announce'",
         "true,  false, 101, 'StateChanged ReleaseAddresses'",
-        "true,  false,   0, 'SendAdvert'",
-        "false, true,   99, 'SendAdvert Announce'",
-        "false, true,  100, 'SendAdvert StateChanged ReleaseAddresses'",
-        "false, true,  101, 'SendAdvert StateChanged ReleaseAddresses'",
+        "true,  false,   0, 'SendAdvertisement'",
+        "false, true,   99, 'SendAdvertisement Announce'",
+        "false, true,  100, 'SendAdvertisement StateChanged ReleaseAddresses'",
+        "false, true,  101, 'SendAdvertisement StateChanged ReleaseAddresses'",
         "true,  true,   99, 'Announce'"
     })
-    void answersRivalMastersAsConfigured(boolean noAdvert, boolean sendAdvert, int priority, String expected) {
-        VirtualRouter router = started(
-                TestSettings.of(VrrpVersion.V3, OWN, 100, SECOND, true, 0, VrrpState.BACKUP, noAdvert, sendAdvert, 0));
+    void answersRivalMastersAsConfigured(
+            boolean noAdvertisement, boolean sendAdvertisement, int priority, String expected) {
+        VirtualRouter router = started(TestSettings.of(
+                VrrpVersion.V3, OWN, 100, SECOND, true, 0, VrrpState.BACKUP, noAdvertisement, sendAdvertisement, 0));
         router.timerExpired(router.deadlineNanos());
         actions.clear();
 
-        advert(router, T0 + 4 * SECOND, priority, SECOND);
+        advertisement(router, T0 + 4 * SECOND, priority, SECOND);
 
         assertThat(actions)
                 .extracting(action -> action.getClass().getSimpleName())
@@ -450,22 +451,22 @@ class VirtualRouterTest {
 
         assertThat(router.state()).isEqualTo(VrrpState.BACKUP);
         assertThat(router.deadlineNanos()).isEqualTo(T0 + 6 * SECOND + 3_609_375_000L);
-        assertThat(actions).filteredOn(new SendAdvert(0)::equals).hasSize(1);
+        assertThat(actions).filteredOn(new SendAdvertisement(0)::equals).hasSize(1);
     }
 
     @Test
     void takesOverWhenPriorityRisesAboveMaster() {
         VirtualRouter router = started(v3(90));
-        advert(router, T0, 100, SECOND);
+        advertisement(router, T0, 100, SECOND);
         router.priorityChanged(T0 + 1, 110);
         for (int i = 1; i <= 3; i++) {
-            advert(router, T0 + i * SECOND, 100, SECOND);
+            advertisement(router, T0 + i * SECOND, 100, SECOND);
         }
 
         router.timerExpired(T0 + 3 * SECOND + 146 * SECOND / 256);
 
         assertThat(lastChange().reason()).isEqualTo(TransitionReason.PREEMPTED_LOWER_PRIORITY);
-        assertThat(actions).contains(new SendAdvert(110));
+        assertThat(actions).contains(new SendAdvertisement(110));
     }
 
     @Test
@@ -483,7 +484,7 @@ class VirtualRouterTest {
     @Test
     void waitsForSlowerMasterAfterReloadToShorterInterval() {
         VirtualRouter router = started(v3(100));
-        advert(router, T0, 200, 2 * SECOND);
+        advertisement(router, T0, 200, 2 * SECOND);
 
         router.reconfigure(T0 + 1, TestSettings.of(VrrpVersion.V3, OWN, 100, SECOND / 10, true, 0, VrrpState.BACKUP));
 
@@ -502,7 +503,7 @@ class VirtualRouterTest {
 
     @ParameterizedTest
     @ValueSource(longs = {0, 1, 125_000_000, 999_999_999, 7_125_000_000L, -1, Long.MIN_VALUE, Long.MAX_VALUE})
-    void alignsAdvertsWithPhase(long phase) {
+    void alignsAdvertisementsWithPhase(long phase) {
         VirtualRouter router = started(
                 TestSettings.of(VrrpVersion.V3, OWN, 100, SECOND, true, 0, VrrpState.BACKUP, false, false, phase));
         router.timerExpired(router.deadlineNanos());
@@ -517,7 +518,7 @@ class VirtualRouterTest {
             assertThat(Math.floorMod(router.deadlineNanos() - phase, SECOND)).isZero();
         }
         assertThat(router.deadlineNanos() - first).isBetween(9 * SECOND + 1, 10 * SECOND);
-        assertThat(actions).containsOnly(new SendAdvert(100)).hasSize(10);
+        assertThat(actions).containsOnly(new SendAdvertisement(100)).hasSize(10);
     }
 
     @Test
@@ -537,7 +538,7 @@ class VirtualRouterTest {
                 TestSettings.of(VrrpVersion.V3, IpAddress.parse("fe80::1"), 255, SECOND, true, 0, VrrpState.BACKUP));
         IpAddress highest = IpAddress.parse("fe80::ffff:ffff:ffff:ffff");
 
-        low.advertReceived(T0 + 1, 255, IpFamily.IPV6, highest.high(), highest.low(), SECOND);
+        low.advertisementReceived(T0 + 1, 255, IpFamily.IPV6, highest.high(), highest.low(), SECOND);
 
         assertThat(lastChange().reason()).isEqualTo(TransitionReason.HIGHER_ADDRESS);
     }
@@ -586,8 +587,8 @@ class VirtualRouterTest {
         return TestSettings.of(VrrpVersion.V3, OWN, priority, SECOND, true, 0, VrrpState.BACKUP);
     }
 
-    private static void advert(VirtualRouter router, long now, int priority, long interval) {
-        router.advertReceived(now, priority, OTHER.family(), OTHER.high(), OTHER.low(), interval);
+    private static void advertisement(VirtualRouter router, long now, int priority, long interval) {
+        router.advertisementReceived(now, priority, OTHER.family(), OTHER.high(), OTHER.low(), interval);
     }
 
     private StateChanged lastChange() {
@@ -600,7 +601,7 @@ class VirtualRouterTest {
 
     @ParameterizedTest
     @CsvSource({"3, 1500, BACKUP", "15, 1500, MASTER", "15, 2900, MASTER", "15, 3200, BACKUP", "100, 3200, BACKUP"})
-    void longerDownTimerToleratesStallOfThreeSeconds(int adverts, long stallMillis, VrrpState expected) {
+    void longerDownTimerToleratesStallOfThreeSeconds(int advertisements, long stallMillis, VrrpState expected) {
         VirtualRouter stalled = new VirtualRouter(
                 new RouterSettings(
                         VrrpVersion.V3,
@@ -613,7 +614,7 @@ class VirtualRouterTest {
                         false,
                         true,
                         0,
-                        adverts),
+                        advertisements),
                 _ -> {});
         stalled.start(0);
         long elected = stalled.deadlineNanos();

@@ -17,7 +17,7 @@ public sealed interface VrrpEvent {
      * @param source the sender's address
      * @param intervalNanos the advertisement interval it carries
      */
-    record AdvertReceived(int priority, IpAddress source, long intervalNanos) implements VrrpEvent {}
+    record AdvertisementReceived(int priority, IpAddress source, long intervalNanos) implements VrrpEvent {}
 
     /** The time of {@link VirtualRouter#deadlineNanos()} has come. */
     record TimerExpired() implements VrrpEvent {}
@@ -49,24 +49,25 @@ public sealed interface VrrpEvent {
     /** Stop at once: resign and release. */
     record Stop() implements VrrpEvent {}
 
-    /** Stop with a hand-over. */
+    /** Stop with a handover. */
     record Leave() implements VrrpEvent {}
 
     /** An operator wants another router to be MASTER. */
-    record HandOver() implements VrrpEvent {}
+    record Handover() implements VrrpEvent {}
 
-    /** The successor in a hand-over told the neighbours that it has the addresses. */
+    /** The successor in a handover told the neighbors that it has the addresses. */
     record SuccessorAnnounced() implements VrrpEvent {}
 
-    /** An operator reloaded: priorities count again, after a hand-over. */
+    /** An operator reloaded: priorities count again, after a handover. */
     record StandForElection() implements VrrpEvent {}
 
     /** Calls the method that the event names. */
     default void applyTo(VirtualRouter router, long now) {
         switch (this) {
             case VrrpEvent.Start() -> router.start(now);
-            case VrrpEvent.AdvertReceived(int priority, IpAddress source, long intervalNanos) ->
-                router.advertReceived(now, priority, source.family(), source.high(), source.low(), intervalNanos);
+            case VrrpEvent.AdvertisementReceived(int priority, IpAddress source, long intervalNanos) ->
+                router.advertisementReceived(
+                        now, priority, source.family(), source.high(), source.low(), intervalNanos);
             case VrrpEvent.TimerExpired() -> router.timerExpired(now);
             case VrrpEvent.PriorityChanged(int priority) -> router.priorityChanged(now, priority);
             case VrrpEvent.FaultRaised(TransitionReason reason) -> router.faultRaised(now, reason);
@@ -74,7 +75,7 @@ public sealed interface VrrpEvent {
             case VrrpEvent.Reconfigured(RouterSettings changed) -> router.reconfigure(now, changed);
             case VrrpEvent.Stop() -> router.stop(now);
             case VrrpEvent.Leave() -> router.leave(now);
-            case VrrpEvent.HandOver() -> router.handOver(now);
+            case VrrpEvent.Handover() -> router.handOver(now);
             case VrrpEvent.SuccessorAnnounced() -> router.successorAnnounced(now);
             case VrrpEvent.StandForElection() -> router.standForElection(now);
         }

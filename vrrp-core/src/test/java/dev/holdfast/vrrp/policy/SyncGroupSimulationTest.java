@@ -189,7 +189,7 @@ class SyncGroupSimulationTest {
             }
 
             private void carryOut(int link, VrrpAction action) {
-                if (!(action instanceof VrrpAction.SendAdvert(int priority)) || cut[link]) {
+                if (!(action instanceof VrrpAction.SendAdvertisement(int priority)) || cut[link]) {
                     return;
                 }
                 for (Host other : hosts) {
@@ -200,7 +200,8 @@ class SyncGroupSimulationTest {
             }
 
             private void hear(int link, int priority, int sender) {
-                routers.get(link).advertReceived(now, priority, IpFamily.IPV4, 0, address(sender, link), INTERVAL);
+                routers.get(link)
+                        .advertisementReceived(now, priority, IpFamily.IPV4, 0, address(sender, link), INTERVAL);
                 settle();
             }
         }

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Three members of one group on one host; priority 100, an advert each second. */
+/** Three members of one group on one host; priority 100, an advertisement each second. */
 class SyncGroupTest {
     private static final long SECOND = 1_000_000_000L;
     private static final long MASTER_DOWN = 3_609_375_000L;
@@ -35,29 +35,29 @@ class SyncGroupTest {
      */
     @ParameterizedTest
     @CsvSource(textBlock = """
-            BBB, higher advert,  BBB, ...
+            BBB, higher advertisement,  BBB, ...
             BBB, timer,          RBB, ...
             BBB, fault,          FFF, ...
             BBB, stop,           IBB, ...
             BBB, become owner,   RBB, ...
-            RRB, lower advert,   RRB, ...
-            RRB, higher advert,  BRB, ...
+            RRB, lower advertisement,   RRB, ...
+            RRB, higher advertisement,  BRB, ...
             RRB, resignation,    RRB, ...
             RRB, fault,          FFF, ...
             BRR, timer,          MMM, ...
             BRR, become owner,   MMM, ...
-            BRR, higher advert,  BRR, ...
+            BRR, higher advertisement,  BRR, ...
             BRR, fault,          FFF, ...
             MMM, timer,          MMM, ...
-            MMM, lower advert,   MMM, ...
+            MMM, lower advertisement,   MMM, ...
             MMM, resignation,    MMM, ...
-            MMM, higher advert,  BBB, .rr
+            MMM, higher advertisement,  BBB, .rr
             MMM, fault,          FFF, rrr
             MMM, stop,           IBB, rrr
             MMM, sleep,          BBB, ...
             FFF, mend,           BBB, ...
             FFF, mend one,       FFF, ...
-            FFF, higher advert,  FFF, ...
+            FFF, higher advertisement,  FFF, ...
             """)
     void movesMembersTogether(String before, String event, String after, String resigned) {
         bringTo(before);
@@ -67,7 +67,7 @@ class SyncGroupTest {
 
         assertThat(states()).isEqualTo(after);
         assertThat(actions.stream()
-                        .map(a -> a.contains(new VrrpAction.SendAdvert(0)) ? "r" : ".")
+                        .map(a -> a.contains(new VrrpAction.SendAdvertisement(0)) ? "r" : ".")
                         .collect(Collectors.joining()))
                 .isEqualTo(resigned);
     }
@@ -110,7 +110,7 @@ class SyncGroupTest {
     @Test
     void reportsSyncGroupAsReasonForFollowers() {
         bringTo("MMM");
-        happens("higher advert");
+        happens("higher advertisement");
 
         assertThat(actions.get(0))
                 .contains(new VrrpAction.StateChanged(
@@ -190,9 +190,9 @@ class SyncGroupTest {
     private void happens(String event) {
         VirtualRouter first = members.getFirst();
         switch (event) {
-            case "higher advert" -> advert(first, 200);
-            case "lower advert" -> advert(first, 50);
-            case "resignation" -> advert(first, 0);
+            case "higher advertisement" -> advertisement(first, 200);
+            case "lower advertisement" -> advertisement(first, 50);
+            case "resignation" -> advertisement(first, 0);
             case "timer" -> {
                 now = Math.max(now, first.deadlineNanos());
                 first.timerExpired(now);
@@ -230,8 +230,8 @@ class SyncGroupTest {
         assertThat(states()).isEqualTo(states);
     }
 
-    private void advert(VirtualRouter member, int priority) {
-        member.advertReceived(now, priority, RIVAL.family(), RIVAL.high(), RIVAL.low(), SECOND);
+    private void advertisement(VirtualRouter member, int priority) {
+        member.advertisementReceived(now, priority, RIVAL.family(), RIVAL.high(), RIVAL.low(), SECOND);
     }
 
     private void settle() {

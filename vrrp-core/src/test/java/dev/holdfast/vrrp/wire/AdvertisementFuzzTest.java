@@ -167,7 +167,7 @@ class AdvertisementFuzzTest {
         long alone = InternetChecksum.sum(ByteBuffer.wrap(expected), 0, expected.length);
         boolean summedAlone = said.version() == VrrpVersion.V3 && InternetChecksum.fold(alone) == 0xFFFF;
         if (plain && !summedAlone && !reader.hasTrailer()) {
-            // An old keepalived sums a unicast advert as if it went to the group.
+            // An old keepalived sums a unicast advertisement as if it went to the group.
             boolean unicast = destination.family() == IpFamily.IPV4
                     && !destination.toInetAddress().isMulticastAddress();
             byte[] old = new byte[again.length];
@@ -279,7 +279,7 @@ class AdvertisementFuzzTest {
     }
 
     @FuzzTest
-    void roundTripsAnyValidAdvert(FuzzedDataProvider data) {
+    void roundTripsAnyValidAdvertisement(FuzzedDataProvider data) {
         VrrpVersion version = data.pickValue(VrrpVersion.values());
         IpFamily family = version == VrrpVersion.V2 ? IpFamily.IPV4 : data.pickValue(IpFamily.values());
         Authentication authentication = version == VrrpVersion.V2 && data.consumeBoolean()

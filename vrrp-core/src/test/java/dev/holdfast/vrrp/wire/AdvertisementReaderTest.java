@@ -37,7 +37,7 @@ class AdvertisementReaderTest {
 
     @ParameterizedTest
     @FieldSource("CAPTURES")
-    void readsKeepalivedAdverts(Capture capture) {
+    void readsKeepalivedAdvertisements(Capture capture) {
         assertThat(read(capture, capture.message())).isNull();
         assertThat(reader.toAdvertisement()).isEqualTo(capture.meaning());
         assertThat(reader.virtualRouterId()).isEqualTo(capture.meaning().virtualRouterId());
@@ -112,7 +112,7 @@ class AdvertisementReaderTest {
         Set<RejectReason> ofAuthenticate = Set.of(RejectReason.AUTH_TYPE, RejectReason.AUTH_DATA);
         Set<RejectReason> needConfiguration = Set.of(
                 RejectReason.DESTINATION,
-                RejectReason.ADVERT_INTERVAL,
+                RejectReason.ADVERTISEMENT_INTERVAL,
                 RejectReason.ADDRESS_LIST,
                 RejectReason.FOREIGN_ROUTER,
                 RejectReason.UNKNOWN_PEER,
@@ -231,7 +231,7 @@ class AdvertisementReaderTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
-    void roundTripsWrittenAdverts(long seed) {
+    void roundTripsWrittenAdvertisements(long seed) {
         Random random = new Random(seed);
         for (int i = 0; i < 2_000; i++) {
             Advertisement advertisement = randomAdvertisement(random);

@@ -115,7 +115,7 @@ class HmacAuthenticationTest {
         IpAddress from = IpAddress.parse(source);
         long sequence = HexFormat.fromHexDigitsToLong(trailer, 8, 8 + 16);
 
-        // Sixteen bits of a second's fraction; as many adverts within it as the counter says.
+        // Sixteen bits of a second's fraction; as many advertisements within it as the counter says.
         int nanos = (int) Math.ceilDiv((sequence >>> 16 & 0xFFFF) * 1_000_000_000L, 65_536);
         for (long counter = 0; counter <= (sequence & 0xFFFF); counter++) {
             authentication.sign(packet, from.high(), from.low(), sequence >>> 32, nanos);
@@ -264,19 +264,19 @@ class HmacAuthenticationTest {
         assertThat(verify(third, answer, SENDER, NOW)).isNull();
         assertThat(third.messageKind()).isEqualTo(HmacAuthentication.MessageKind.ANSWER_TO_ANOTHER);
         assertThat(verify(backup, answer, SENDER, NOW)).isNull();
-        assertThat(backup.messageKind()).isEqualTo(HmacAuthentication.MessageKind.ADVERT);
+        assertThat(backup.messageKind()).isEqualTo(HmacAuthentication.MessageKind.ADVERTISEMENT);
         assertThat(verify(backup, answer, SENDER, NOW)).isNull();
         assertThat(backup.messageKind())
                 .as("the same answer again")
                 .isEqualTo(HmacAuthentication.MessageKind.ANSWER_TO_ANOTHER);
         assertThat(sequence(signed(master, NOW + senderIsAhead)) >>> 32)
-                .as("what it says next is an advert again")
+                .as("what it says next is an advertisement again")
                 .isEqualTo((NOW + senderIsAhead) & 0xFFFF_FFFFL);
     }
 
     /**
      * All that was ever said, questions and answers too, said again in any order to a host whose clock shows none of those times: it
-     * asks each time, and nothing passes for an advert.
+     * asks each time, and nothing passes for an advertisement.
      */
     @Test
     void neverTakesReplayForLiveMaster() {
@@ -300,7 +300,7 @@ class HmacAuthenticationTest {
                 int which = random.nextInt(recorded.size());
                 RejectReason refused =
                         verify(started, recorded.get(which), which % 3 == 1 ? OTHER : SENDER, NOW + clock);
-                assertThat(refused == null && started.messageKind() == HmacAuthentication.MessageKind.ADVERT)
+                assertThat(refused == null && started.messageKind() == HmacAuthentication.MessageKind.ADVERTISEMENT)
                         .isFalse();
                 started.ask(random.nextLong());
                 signed(started, PEER, NOW + clock);

@@ -1,7 +1,7 @@
 package dev.holdfast.vrrp.engine;
 
-import dev.holdfast.vrrp.engine.advert.AdvertServices;
-import dev.holdfast.vrrp.engine.advert.Sockets;
+import dev.holdfast.vrrp.engine.advertisement.AdvertisementServices;
+import dev.holdfast.vrrp.engine.advertisement.Sockets;
 import dev.holdfast.vrrp.engine.ffi.Libc;
 import dev.holdfast.vrrp.engine.host.AddressInstaller;
 import dev.holdfast.vrrp.engine.host.ArpSettings;
@@ -9,8 +9,8 @@ import dev.holdfast.vrrp.engine.host.HostNetwork;
 import dev.holdfast.vrrp.engine.host.SecondaryPromotion;
 import dev.holdfast.vrrp.engine.loop.DeadlineQueue;
 import dev.holdfast.vrrp.engine.loop.DescriptorWatcher;
-import dev.holdfast.vrrp.engine.neighbours.AnnounceRateLimiter;
-import dev.holdfast.vrrp.engine.neighbours.NeighbourSendSocket;
+import dev.holdfast.vrrp.engine.neighbors.AnnounceRateLimiter;
+import dev.holdfast.vrrp.engine.neighbors.NeighborSendSocket;
 import dev.holdfast.vrrp.engine.netlink.NetlinkClient;
 import dev.holdfast.vrrp.engine.raw.SendBatch;
 import dev.holdfast.vrrp.engine.status.SafeListener;
@@ -24,7 +24,7 @@ import java.util.function.BiPredicate;
  * @param deadlines the deadline queue
  * @param watches watches descriptors for input
  * @param sockets opens listening sockets
- * @param outbox queued adverts; flushed at the end of each turn of the loop
+ * @param outbox queued advertisements; flushed at the end of each turn of the loop
  * @param network the current links and addresses
  * @param vips changes addresses
  * @param promotion sets promote_secondaries
@@ -44,10 +44,10 @@ record EngineServices(
         HostNetwork network,
         AddressInstaller vips,
         SecondaryPromotion promotion,
-        NeighbourSendSocket arp,
+        NeighborSendSocket arp,
         AnnounceRateLimiter pacer,
         NetlinkClient requests,
         ArpSettings arpSettings,
         SafeListener listener,
         BiPredicate<String, IpAddress> isVirtual)
-        implements AdvertServices {}
+        implements AdvertisementServices {}

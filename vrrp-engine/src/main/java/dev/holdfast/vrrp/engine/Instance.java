@@ -1,27 +1,27 @@
 package dev.holdfast.vrrp.engine;
 
 import dev.holdfast.vrrp.engine.SyncGroupManager.RunningGroup;
-import dev.holdfast.vrrp.engine.advert.AdvertAdapter;
-import dev.holdfast.vrrp.engine.advert.AdvertDispatcher;
-import dev.holdfast.vrrp.engine.advert.AdvertDispatcher.AdvertReceiver;
-import dev.holdfast.vrrp.engine.advert.AdvertPublisher;
-import dev.holdfast.vrrp.engine.advert.LastAdvert;
-import dev.holdfast.vrrp.engine.advert.SendingInterface;
+import dev.holdfast.vrrp.engine.advertisement.AdvertisementAdapter;
+import dev.holdfast.vrrp.engine.advertisement.AdvertisementDispatcher;
+import dev.holdfast.vrrp.engine.advertisement.AdvertisementDispatcher.AdvertisementReceiver;
+import dev.holdfast.vrrp.engine.advertisement.AdvertisementPublisher;
+import dev.holdfast.vrrp.engine.advertisement.LastAdvertisement;
+import dev.holdfast.vrrp.engine.advertisement.SendingInterface;
 import dev.holdfast.vrrp.engine.ffi.Errno;
 import dev.holdfast.vrrp.engine.host.VipKeeper;
 import dev.holdfast.vrrp.engine.loop.DeadlineQueue;
 import dev.holdfast.vrrp.engine.loop.EngineLoop;
 import dev.holdfast.vrrp.engine.loop.EventTime;
-import dev.holdfast.vrrp.engine.neighbours.AddressConflictProbe;
-import dev.holdfast.vrrp.engine.neighbours.Announcer;
-import dev.holdfast.vrrp.engine.neighbours.OtherInterfaceClaims;
+import dev.holdfast.vrrp.engine.neighbors.AddressConflictProbe;
+import dev.holdfast.vrrp.engine.neighbors.Announcer;
+import dev.holdfast.vrrp.engine.neighbors.OtherInterfaceClaims;
 import dev.holdfast.vrrp.engine.raw.RawSocket;
 import dev.holdfast.vrrp.engine.raw.ReceivedDatagram;
 import dev.holdfast.vrrp.engine.raw.SendBatch;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.Transport;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
-import dev.holdfast.vrrp.engine.status.HandOverResult;
+import dev.holdfast.vrrp.engine.status.HandoverResult;
 import dev.holdfast.vrrp.engine.status.InstanceErrorLog;
 import dev.holdfast.vrrp.engine.status.InstanceStatus;
 import dev.holdfast.vrrp.fsm.RouterSettings;
@@ -48,10 +48,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * One virtual router on this host. It feeds datagrams, deadlines and faults to its state machine and runs the resulting
- * actions. Adverts come in through {@link AdvertAdapter} and go out through {@link AdvertPublisher}.
+ * actions. Advertisements come in through {@link AdvertisementAdapter} and go out through {@link AdvertisementPublisher}.
  * Errors are reported to the listener and never stop the loop. Use it only on the event loop.
  */
-final class Instance implements AdvertReceiver, Announcer.Owner {
+final class Instance implements AdvertisementReceiver, Announcer.Owner {
     private static final Logger LOG = LoggerFactory.getLogger(Instance.class);
     private static final Duration MIN_RIVAL_SPAN = Duration.ofSeconds(10);
 
@@ -63,8 +63,8 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
 
     /**
      * MASTERs with the same interval advertise in this many batches, spread over the interval. A wake-up costs as much
-     * as several adverts. A single batch would be worse: 255 adverts fill a receive buffer of the default size, and
-     * would delay a take-over.
+     * as several advertisements. A single batch would be worse: 255 advertisements fill a receive buffer of the default size, and
+     * would delay a failover.
      */
     private static final int BATCHES = 2;
 
@@ -76,17 +76,17 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
     private static final VrrpState[] STATES = VrrpState.values();
 
     private final EngineServices services;
-    private final AdvertDispatcher dispatcher;
+    private final AdvertisementDispatcher dispatcher;
     private final VirtualRouter router;
     private final SendingInterface link;
     private final VipKeeper addresses;
     private final Announcer announcer;
     private final AddressConflictProbe conflicts;
     private final OtherInterfaceClaims claims;
-    private final AdvertPublisher publisher;
-    private final AdvertAdapter adapter;
-    private final LastAdvert lastAdvert;
-    private final HandOverReporter handOvers;
+    private final AdvertisementPublisher publisher;
+    private final AdvertisementAdapter adapter;
+    private final LastAdvertisement lastAdvertisement;
+    private final HandoverReporter handovers;
     private final InstanceErrorLog errorLog;
 
     private final long[] transitions = new long[STATES.length];
@@ -107,22 +107,22 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
     /** MASTER: when the last rival counts as gone. */
     private long rivalGoneAtNanos = Long.MAX_VALUE;
 
-    /** Whether there was any action besides adverts since the router's timer expired. */
+    /** Whether there was any action besides advertisements since the router's timer expired. */
     private boolean changed;
 
-    /** Whether the current advert is a periodic one, which is sent in a batch. */
+    /** Whether the current advertisement is a periodic one, which is sent in a batch. */
     private boolean batched;
 
     private VrrpAction.@Nullable StateChanged unreportedTransition;
     private EventTime since = EventTime.now();
     private long lastTransitionNanos;
 
-    /** Without resignations, because those may still arrive after a hand-over. */
-    private long advertsAtTransition;
+    /** Without resignations, because those may still arrive after a handover. */
+    private long advertisementsAtTransition;
 
     private TransitionReason reason = TransitionReason.STARTED;
 
-    Instance(EngineServices services, AdvertDispatcher dispatcher, InstanceSpec spec) {
+    Instance(EngineServices services, AdvertisementDispatcher dispatcher, InstanceSpec spec) {
         this.services = services;
         this.dispatcher = dispatcher;
         this.spec = spec;
@@ -134,10 +134,10 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
         this.conflicts = new AddressConflictProbe(services);
         this.claims = new OtherInterfaceClaims(services, this);
         this.router = new VirtualRouter(settings(spec, null), this::execute);
-        this.publisher = new AdvertPublisher(services.outbox(), dispatcher, link, router, spec, this::trouble);
-        this.adapter = new AdvertAdapter(services, router, publisher, spec, this::trouble);
-        this.lastAdvert = adapter.last();
-        this.handOvers = new HandOverReporter(router);
+        this.publisher = new AdvertisementPublisher(services.outbox(), dispatcher, link, router, spec, this::trouble);
+        this.adapter = new AdvertisementAdapter(services, router, publisher, spec, this::trouble);
+        this.lastAdvertisement = adapter.last();
+        this.handovers = new HandoverReporter(router);
         this.timers = List.of(
                 new RoleTimer(),
                 new WorkTimer(announcer::deadlineNanos, () -> announcer.announceDue(now)),
@@ -152,7 +152,7 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
     /**
      * The state machine's part of a spec.
      *
-     * @param source the address that adverts come from; null while there is none, which is a fault, so nothing is sent
+     * @param source the address that advertisements come from; null while there is none, which is a fault, so nothing is sent
      * @throws IllegalArgumentException if a value is out of range
      */
     static RouterSettings settings(InstanceSpec spec, @Nullable IpAddress source) {
@@ -160,20 +160,20 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
                 spec.version(),
                 Objects.requireNonNullElseGet(source, () -> new IpAddress(spec.family(), 0, 0)),
                 spec.priority(),
-                spec.advertInterval().toNanos(),
+                spec.advertisementInterval().toNanos(),
                 spec.preempt(),
                 spec.preemptDelay().toNanos(),
                 spec.initialState(),
-                spec.rivals().lowerPriorityNoAdvert(),
-                spec.rivals().higherPrioritySendAdvert(),
+                spec.rivals().lowerPriorityNoAdvertisement(),
+                spec.rivals().higherPrioritySendAdvertisement(),
                 phaseNanos(spec),
-                spec.downTimerAdverts());
+                spec.downTimerAdvertisements());
     }
 
     /** Instances in one batch differ by nanoseconds, so that they always come in the same order ({@link SendBatch}). */
     private static long phaseNanos(InstanceSpec spec) {
         int vrid = spec.virtualRouterId();
-        return spec.advertInterval().toNanos() / BATCHES * (vrid % BATCHES) + vrid;
+        return spec.advertisementInterval().toNanos() / BATCHES * (vrid % BATCHES) + vrid;
     }
 
     @Override
@@ -301,7 +301,7 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
         }
     }
 
-    /** Lets the instance preempt again after a hand-over. */
+    /** Lets the instance preempt again after a handover. */
     void standForElection() {
         if (router.obeysAnyMaster()) {
             turn(() -> router.standForElection(now));
@@ -313,25 +313,26 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
      *
      * @return completes on the loop when it is over
      */
-    CompletableFuture<HandOverResult> handOver() {
+    CompletableFuture<HandoverResult> handOver() {
         if (!isInMasterState()) {
             return CompletableFuture.completedFuture(
-                    HandOverResult.refused(spec.name(), HandOverResult.Outcome.NOT_MASTER, router.state()));
+                    HandoverResult.refused(spec.name(), HandoverResult.Outcome.NOT_MASTER, router.state()));
         }
         if (addresses.includesOwnAddress()) {
             return CompletableFuture.completedFuture(
-                    HandOverResult.refused(spec.name(), HandOverResult.Outcome.OWN_ADDRESSES, router.state()));
+                    HandoverResult.refused(spec.name(), HandoverResult.Outcome.OWN_ADDRESSES, router.state()));
         }
         return handOver(() -> router.handOver(now));
     }
 
-    /** Stops the instance; a MASTER completes a hand-over first. */
-    CompletableFuture<HandOverResult> leave() {
+    /** Stops the instance; a MASTER completes a handover first. */
+    CompletableFuture<HandoverResult> leave() {
         return handOver(() -> router.leave(now));
     }
 
-    private CompletableFuture<HandOverResult> handOver(Runnable command) {
-        CompletableFuture<HandOverResult> result = handOvers.begin(EngineLoop.now(), addresses.all(), lastAdvert);
+    private CompletableFuture<HandoverResult> handOver(Runnable command) {
+        CompletableFuture<HandoverResult> result =
+                handovers.begin(EngineLoop.now(), addresses.all(), lastAdvertisement);
         turn(command);
         return result;
     }
@@ -350,12 +351,12 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
     public @Nullable RejectReason received(long at, long arrived, ReceivedDatagram from) {
         now = at;
         try {
-            long adverts = lastAdvert.count();
+            long advertisements = lastAdvertisement.count();
             RejectReason refused = adapter.receive(at, arrived, from);
             if (refused != null) {
                 return refused;
             }
-            if (isMaster() && lastAdvert.count() > adverts) {
+            if (isMaster() && lastAdvertisement.count() > advertisements) {
                 rivalHeard();
             }
         } catch (RuntimeException e) {
@@ -380,11 +381,11 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
         }
         turn(() -> {
             if (isInMasterState()) {
-                // Also during a hand-over, because the address owner may return at that moment.
+                // Also during a handover, because the address owner may return at that moment.
                 dispatcher.openOwnerSocket();
             }
-            if (handOvers.isRunning()) {
-                handOvers.claimed(now, claim.address());
+            if (handovers.isRunning()) {
+                handovers.claimed(now, claim.address());
             } else if (isMaster()) {
                 if (conflicts.heard(now, spec, claim)) {
                     rivalHeard();
@@ -438,7 +439,7 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
 
     private void reportAndUpdate() {
         reportTransition();
-        handOvers.settle(now, spec.name(), lastAdvert);
+        handovers.settle(now, spec.name(), lastAdvertisement);
         DeadlineQueue deadlines = services.deadlines();
         // An iterator would allocate for each packet.
         for (int i = 0; i < timers.size(); i++) {
@@ -502,12 +503,12 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
     // ---- What the state machine asks for
 
     private void execute(VrrpAction action) {
-        if (action instanceof VrrpAction.SendAdvert advert) {
+        if (action instanceof VrrpAction.SendAdvertisement advertisement) {
             // Handled separately: a switch over types is slow, because this process runs without the C2 compiler.
-            publisher.send(advert.priority(), batched);
+            publisher.send(advertisement.priority(), batched);
         } else {
             changed = true;
-            // Send queued adverts first, to keep the order.
+            // Send queued advertisements first, to keep the order.
             services.outbox().flush();
             change(action);
         }
@@ -515,7 +516,7 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
 
     private void change(VrrpAction action) {
         switch (action) {
-            case VrrpAction.SendAdvert _ -> {}
+            case VrrpAction.SendAdvertisement _ -> {}
             case VrrpAction.AcquireAddresses _ -> {
                 publisher.raiseVirtualMac();
                 addresses.hold(now);
@@ -531,7 +532,7 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
             case VrrpAction.Announce _ -> announcer.again(now);
             case VrrpAction.StateChanged changed -> {
                 if (changed.to() == VrrpState.MASTER) {
-                    // It may still hold the addresses from before a hand-over, but another host has announced them
+                    // It may still hold the addresses from before a handover, but another host has announced them
                     // since.
                     announcer.cancel();
                 }
@@ -549,7 +550,7 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
                 unreportedTransition = changed;
                 reason = changed.reason();
                 since = EventTime.now();
-                advertsAtTransition = lastAdvert.count() - lastAdvert.resignations();
+                advertisementsAtTransition = lastAdvertisement.count() - lastAdvertisement.resignations();
                 transitions[changed.to().code()]++;
             }
         }
@@ -566,7 +567,7 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
         }
     }
 
-    /** The instance may take the role again once its adverts leave this host. */
+    /** The instance may take the role again once its advertisements leave this host. */
     private void retrySending() {
         retrySendingAtNanos = Long.MAX_VALUE;
         if (router.state() != VrrpState.BACKUP || !router.obeysAnyMaster()) {
@@ -581,7 +582,7 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
 
     private void repairAddresses() {
         if (router.holdsAddresses() && !isInMasterState()) {
-            // During a hand-over, existing addresses stay for a moment, but none is put back.
+            // During a handover, existing addresses stay for a moment, but none is put back.
             addresses.suspendRepairs();
             return;
         }
@@ -603,10 +604,10 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
 
     private void probe() {
         if (router.holdsAddresses() && !isMaster()) {
-            // During a hand-over, a second holder is no conflict.
+            // During a handover, a second holder is no conflict.
             conflicts.start(now);
         } else if (isMaster() && conflicts.probe(now, spec, addresses.all())) {
-            // Some neighbours still have the other host's MAC in their cache.
+            // Some neighbors still have the other host's MAC in their cache.
             announcer.start(now);
         }
     }
@@ -634,8 +635,8 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
                                 spec,
                                 changed.to() == VrrpState.MASTER,
                                 changed.reason(),
-                                lastAdvert.senderSince(lastTransitionNanos),
-                                lastAdvert.age(now));
+                                lastAdvertisement.senderSince(lastTransitionNanos),
+                                lastAdvertisement.age(now));
             }
             lastTransitionNanos = now;
         }
@@ -647,11 +648,11 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
             case SYNC_GROUP -> changed.to() == VrrpState.FAULT ? String.join("; ", faultsToReport()) : "";
             case STOPPED ->
                 router.holdsAddresses()
-                        ? lastAdvert.detail(TransitionReason.HANDED_OVER, now)
-                        : changed.from() == VrrpState.MASTER && handOvers.isWithoutSuccessor()
+                        ? lastAdvertisement.detail(TransitionReason.HANDED_OVER, now)
+                        : changed.from() == VrrpState.MASTER && handovers.isWithoutSuccessor()
                                 ? "no other host took over"
                                 : "";
-            default -> lastAdvert.detail(changed.reason(), now);
+            default -> lastAdvertisement.detail(changed.reason(), now);
         };
     }
 
@@ -671,14 +672,14 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
                 since.onWallClock(),
                 reason,
                 router.effectivePriority(),
-                master ? Optional.ofNullable(link.source()) : lastAdvert.sender(),
-                master ? router.effectivePriority() : lastAdvert.priority(),
+                master ? Optional.ofNullable(link.source()) : lastAdvertisement.sender(),
+                master ? router.effectivePriority() : lastAdvertisement.priority(),
                 addresses.held(),
                 faultsToReport(),
                 publisher.sent(),
-                lastAdvert.count(),
+                lastAdvertisement.count(),
                 publisher.resignations(),
-                lastAdvert.resignations(),
+                lastAdvertisement.resignations(),
                 adapter.rejections(),
                 adapter.refusedSenders(EngineLoop.now()),
                 conflicts.current(),
@@ -689,21 +690,23 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
                 entered);
     }
 
-    /** The time spans a take-over between two other routers. */
+    /** The time spans a failover between two other routers. */
     private Optional<IpAddress> rival() {
-        Duration least = lastAdvert.priority() == 0 ? RESIGNED_RIVAL_SPAN : MIN_RIVAL_SPAN;
+        Duration least = lastAdvertisement.priority() == 0 ? RESIGNED_RIVAL_SPAN : MIN_RIVAL_SPAN;
         long span = Math.max(
                 least.toNanos(),
-                (spec.downTimerAdverts() + 2) * spec.advertInterval().toNanos());
-        boolean heardAsMaster = lastAdvert.count() - lastAdvert.resignations() > advertsAtTransition;
-        return heardAsMaster ? lastAdvert.senderSince(EngineLoop.now() - span) : Optional.empty();
+                (spec.downTimerAdvertisements() + 2)
+                        * spec.advertisementInterval().toNanos());
+        boolean heardAsMaster =
+                lastAdvertisement.count() - lastAdvertisement.resignations() > advertisementsAtTransition;
+        return heardAsMaster ? lastAdvertisement.senderSince(EngineLoop.now() - span) : Optional.empty();
     }
 
     // ---- Its deadlines
 
     /**
      * Runs the state machine first in each turn. After a stall another router may be MASTER, so nothing may be
-     * announced, renewed or put back before this check. Waiting adverts are read before any router counts as silent.
+     * announced, renewed or put back before this check. Waiting advertisements are read before any router counts as silent.
      */
     private void catchUp() {
         long at = now;
@@ -711,7 +714,7 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
         if (lateNanos < 0) {
             return;
         }
-        // A MASTER that is on time does not read first: that would cost a system call for each advert.
+        // A MASTER that is on time does not read first: that would cost a system call for each advertisement.
         if (!isMaster() || lateNanos > LATE_NANOS) {
             drain();
         }
@@ -733,7 +736,7 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
         }
     }
 
-    /** The state machine's timer. A MASTER's advert may be slightly late; a take-over must be on time. */
+    /** The state machine's timer. A MASTER's advertisement may be slightly late; a failover must be on time. */
     private final class RoleTimer extends Timer {
         @Override
         protected long deadlineNanos() {
@@ -751,8 +754,8 @@ final class Instance implements AdvertReceiver, Announcer.Owner {
         }
 
         /**
-         * Usually this was a periodic advert. It moves only this deadline, which the queue reads anyway. Checking all
-         * other deadlines would cost more than the advert.
+         * Usually this was a periodic advertisement. It moves only this deadline, which the queue reads anyway. Checking all
+         * other deadlines would cost more than the advertisement.
          */
         @Override
         protected void expire(long at) {

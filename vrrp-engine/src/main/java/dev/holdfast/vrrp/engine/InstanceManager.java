@@ -1,7 +1,7 @@
 package dev.holdfast.vrrp.engine;
 
-import dev.holdfast.vrrp.engine.advert.AdvertDispatcher;
-import dev.holdfast.vrrp.engine.advert.Sockets;
+import dev.holdfast.vrrp.engine.advertisement.AdvertisementDispatcher;
+import dev.holdfast.vrrp.engine.advertisement.Sockets;
 import dev.holdfast.vrrp.engine.ffi.Errno;
 import dev.holdfast.vrrp.engine.ffi.Libc;
 import dev.holdfast.vrrp.engine.ffi.SystemCallException;
@@ -16,8 +16,8 @@ import dev.holdfast.vrrp.engine.loop.DeadlineQueue;
 import dev.holdfast.vrrp.engine.loop.DescriptorWatcher;
 import dev.holdfast.vrrp.engine.loop.EngineLoop;
 import dev.holdfast.vrrp.engine.loop.RealTimeScheduling;
-import dev.holdfast.vrrp.engine.neighbours.AnnounceRateLimiter;
-import dev.holdfast.vrrp.engine.neighbours.NeighbourSendSocket;
+import dev.holdfast.vrrp.engine.neighbors.AnnounceRateLimiter;
+import dev.holdfast.vrrp.engine.neighbors.NeighborSendSocket;
 import dev.holdfast.vrrp.engine.netlink.AddressRequest;
 import dev.holdfast.vrrp.engine.netlink.HostAddress;
 import dev.holdfast.vrrp.engine.netlink.Link;
@@ -34,7 +34,7 @@ import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.engine.status.EngineException;
 import dev.holdfast.vrrp.engine.status.EngineListener;
 import dev.holdfast.vrrp.engine.status.EngineStatus;
-import dev.holdfast.vrrp.engine.status.HandOverResult;
+import dev.holdfast.vrrp.engine.status.HandoverResult;
 import dev.holdfast.vrrp.engine.status.InstanceStatus;
 import dev.holdfast.vrrp.engine.status.SafeListener;
 import dev.holdfast.vrrp.fsm.RouterSettings;
@@ -73,12 +73,12 @@ final class InstanceManager {
     private final RenewalThread renewals;
     private final NetlinkEvents events;
     private final DescriptorWatcher.Watch eventsWatch;
-    private final NeighbourSendSocket arp;
+    private final NeighborSendSocket arp;
     private final HostNetwork network = new HostNetwork();
     private final LinkChangeReporter linkChanges = new LinkChangeReporter();
     private final EngineServices services;
     private final Map<String, Instance> instances = new LinkedHashMap<>();
-    private final Map<DispatcherKey, AdvertDispatcher> dispatchers = new HashMap<>();
+    private final Map<DispatcherKey, AdvertisementDispatcher> dispatchers = new HashMap<>();
     private final Set<LinkAddress> virtualAddresses = new HashSet<>();
     private final LinkDelayEnd linkDelayEnd = new LinkDelayEnd();
     private final Resync resync = new Resync();
@@ -95,7 +95,7 @@ final class InstanceManager {
         this.arena = arena;
         Libc libc = new Libc(arena);
         // First, because it needs CAP_NET_RAW, which is missing most often.
-        this.arp = new NeighbourSendSocket(libc, arena);
+        this.arp = new NeighborSendSocket(libc, arena);
         this.netlink = new NetlinkClient(libc, arena);
         this.renewalNetlink = new NetlinkClient(new Libc(renewalsArena), renewalsArena);
         this.renewals = new RenewalThread(renewalNetlink::renewAddress);
@@ -359,7 +359,7 @@ final class InstanceManager {
     }
 
     /**
-     * With completely different addresses or peers, neighbours see a different virtual router; see {@link
+     * With completely different addresses or peers, neighbors see a different virtual router; see {@link
      * RejectReason#FOREIGN_ROUTER}. One of them may already hold the new addresses, so the instance listens first.
      */
     private static boolean shareAddressOrPeer(InstanceSpec one, InstanceSpec other) {
@@ -376,8 +376,8 @@ final class InstanceManager {
     }
 
     private Instance createInstance(InstanceSpec spec) {
-        AdvertDispatcher dispatcher = dispatchers.computeIfAbsent(
-                keyOf(spec), key -> new AdvertDispatcher(services, key.interfaceName(), key.family()));
+        AdvertisementDispatcher dispatcher = dispatchers.computeIfAbsent(
+                keyOf(spec), key -> new AdvertisementDispatcher(services, key.interfaceName(), key.family()));
         Instance instance = new Instance(services, dispatcher, spec);
         dispatcher.attach(instance);
         return instance;
@@ -388,7 +388,7 @@ final class InstanceManager {
         instance.stop();
         instances.remove(instance.spec().name());
         DispatcherKey key = keyOf(instance.spec());
-        AdvertDispatcher dispatcher = dispatchers.get(key);
+        AdvertisementDispatcher dispatcher = dispatchers.get(key);
         if (dispatcher != null && dispatcher.detach(instance)) {
             dispatcher.close();
             dispatchers.remove(key);
@@ -418,7 +418,7 @@ final class InstanceManager {
     }
 
     /** See {@link VrrpEngine#handOver}. */
-    CompletableFuture<List<HandOverResult>> handOver(Optional<String> name) {
+    CompletableFuture<List<HandoverResult>> handOver(Optional<String> name) {
         if (name.isEmpty()) {
             return all(instances.values().stream().filter(Instance::isMaster).map(Instance::handOver));
         }
@@ -438,13 +438,13 @@ final class InstanceManager {
         }
     }
 
-    /** Stops every instance, each MASTER with a hand-over. Completes when the last one has stopped. */
-    CompletableFuture<List<HandOverResult>> leave() {
+    /** Stops every instance, each MASTER with a handover. Completes when the last one has stopped. */
+    CompletableFuture<List<HandoverResult>> leave() {
         return all(instances.values().stream().map(Instance::leave));
     }
 
-    private static CompletableFuture<List<HandOverResult>> all(Stream<CompletableFuture<HandOverResult>> started) {
-        List<CompletableFuture<HandOverResult>> results = started.toList();
+    private static CompletableFuture<List<HandoverResult>> all(Stream<CompletableFuture<HandoverResult>> started) {
+        List<CompletableFuture<HandoverResult>> results = started.toList();
         return CompletableFuture.allOf(results.toArray(CompletableFuture[]::new))
                 .thenApply(_ -> results.stream().map(CompletableFuture::join).toList());
     }

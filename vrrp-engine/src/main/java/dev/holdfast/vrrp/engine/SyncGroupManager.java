@@ -124,7 +124,7 @@ final class SyncGroupManager {
             disbanded = true;
         }
 
-        /** Synchronises the members after an event of one. Allocates nothing unless the group's state changes. */
+        /** Synchronizes the members after an event of one. Allocates nothing unless the group's state changes. */
         void settle(long now) {
             if (disbanded) {
                 return;
@@ -143,7 +143,7 @@ final class SyncGroupManager {
             reportState(sync.state());
         }
 
-        /** Reads the waiting adverts of all members before any router counts as silent. */
+        /** Reads the waiting advertisements of all members before any router counts as silent. */
         void drain() {
             for (int i = 0; i < members.size(); i++) {
                 members.get(i).drainSocket();

@@ -1,7 +1,7 @@
 package dev.holdfast.vrrp.engine;
 
-import dev.holdfast.vrrp.engine.advert.AdvertDispatcher;
-import dev.holdfast.vrrp.engine.advert.Sockets;
+import dev.holdfast.vrrp.engine.advertisement.AdvertisementDispatcher;
+import dev.holdfast.vrrp.engine.advertisement.Sockets;
 import dev.holdfast.vrrp.engine.ffi.Layouts;
 import dev.holdfast.vrrp.engine.ffi.Libc;
 import dev.holdfast.vrrp.engine.ffi.SystemCallException;
@@ -11,9 +11,9 @@ import dev.holdfast.vrrp.engine.host.HostNetwork;
 import dev.holdfast.vrrp.engine.host.SecondaryPromotion;
 import dev.holdfast.vrrp.engine.loop.DeadlineQueue;
 import dev.holdfast.vrrp.engine.loop.EngineLoop;
-import dev.holdfast.vrrp.engine.neighbours.AddressClaimSocket;
-import dev.holdfast.vrrp.engine.neighbours.AnnounceRateLimiter;
-import dev.holdfast.vrrp.engine.neighbours.NeighbourSendSocket;
+import dev.holdfast.vrrp.engine.neighbors.AddressClaimSocket;
+import dev.holdfast.vrrp.engine.neighbors.AnnounceRateLimiter;
+import dev.holdfast.vrrp.engine.neighbors.NeighborSendSocket;
 import dev.holdfast.vrrp.engine.netlink.AddressRequest;
 import dev.holdfast.vrrp.engine.netlink.HostAddress;
 import dev.holdfast.vrrp.engine.netlink.Link;
@@ -44,7 +44,7 @@ import java.util.function.Function;
 import java.util.function.IntConsumer;
 
 /**
- * Runs dummy take-overs, so that the code for the first real one is loaded, compiled and in memory. It uses a real
+ * Runs dummy failovers, so that the code for the first real one is loaded, compiled and in memory. It uses a real
  * instance on a link that does not exist. Every system call is made, but the kernel refuses those with an effect: no
  * packet leaves and no address changes. It can run on any thread.
  */
@@ -86,7 +86,7 @@ final class TakeOverWarmUp implements AutoCloseable {
                     .version(version)
                     .family(family())
                     .priority(PRIORITY)
-                    .advertInterval(INTERVAL)
+                    .advertisementInterval(INTERVAL)
                     .addresses(List.of(vip))
                     .transport(new Transport.Unicast(Optional.of(self), List.of(other)))
                     .build();
@@ -97,11 +97,11 @@ final class TakeOverWarmUp implements AutoCloseable {
     private final Arena arena = Arena.ofConfined();
     private final DeadlineQueue deadlines = new DeadlineQueue(0, () -> 0);
     private final MemorySegment timerSetting = arena.allocate(Layouts.ITIMERSPEC);
-    private final ByteBuffer higherPriorityAdvert;
+    private final ByteBuffer higherPriorityAdvertisement;
     private final NetlinkClient netlink;
     private final SendBatch outbox;
-    private final NeighbourSendSocket arp;
-    private final AdvertDispatcher dispatcher;
+    private final NeighborSendSocket arp;
+    private final AdvertisementDispatcher dispatcher;
     private final Instance instance;
 
     /**
@@ -111,11 +111,11 @@ final class TakeOverWarmUp implements AutoCloseable {
      */
     private TakeOverWarmUp(Scenario scenario, Function<Libc, Sockets> sockets) {
         this.scenario = scenario;
-        this.higherPriorityAdvert = peerAdvert(scenario);
+        this.higherPriorityAdvertisement = peerAdvertisement(scenario);
         Libc libc = new Libc(arena);
         this.netlink = new NetlinkClient(libc, arena);
         try {
-            this.arp = new NeighbourSendSocket(libc, arena);
+            this.arp = new NeighborSendSocket(libc, arena);
         } catch (RuntimeException e) {
             netlink.close();
             arena.close();
@@ -141,36 +141,36 @@ final class TakeOverWarmUp implements AutoCloseable {
         network.accept(new NetlinkMessage.NewLink(
                 new Link(MISSING_IFINDEX, LINK, Link.IFF_UP | Link.IFF_RUNNING | Link.IFF_LOWER_UP, MAC)));
         network.accept(new NetlinkMessage.NewAddress(new HostAddress(MISSING_IFINDEX, scenario.self, 128, 0, 0, 0)));
-        this.dispatcher = new AdvertDispatcher(services, LINK, scenario.family());
+        this.dispatcher = new AdvertisementDispatcher(services, LINK, scenario.family());
         this.instance = new Instance(services, dispatcher, scenario.spec());
         dispatcher.attach(instance);
         instance.start();
     }
 
     /**
-     * Runs the given number of take-overs in each family.
+     * Runs the given number of failovers in each family.
      *
      * @return how many succeeded
      * @throws SystemCallException if the kernel refuses a socket
      */
-    static int run(int takeOvers) {
-        return run(takeOvers, LoopbackSockets::new);
+    static int run(int failovers) {
+        return run(failovers, LoopbackSockets::new);
     }
 
-    /** Skips a family without sockets: no real take-over can use it either. */
-    static int run(int takeOvers, Function<Libc, Sockets> sockets) {
+    /** Skips a family without sockets: no real failover can use it either. */
+    static int run(int failovers, Function<Libc, Sockets> sockets) {
         int succeeded = 0;
         for (Scenario scenario : Scenario.ALL) {
             try (TakeOverWarmUp warmUp = new TakeOverWarmUp(scenario, sockets)) {
-                succeeded += warmUp.runTakeOvers(takeOvers);
+                succeeded += warmUp.runFailovers(failovers);
             }
         }
         return succeeded;
     }
 
-    private int runTakeOvers(int takeOvers) {
+    private int runFailovers(int failovers) {
         int succeeded = 0;
-        while (succeeded < takeOvers && takeOver()) {
+        while (succeeded < failovers && takeOver()) {
             succeeded++;
             returnToBackup();
             warmUpTimerCalls();
@@ -197,7 +197,7 @@ final class TakeOverWarmUp implements AutoCloseable {
         return instance.isMaster();
     }
 
-    /** Advertises as MASTER, then receives an advert of a higher priority. */
+    /** Advertises as MASTER, then receives an advertisement of a higher priority. */
     private void returnToBackup() {
         long now = instance.router().deadlineNanos();
         deadlines.expireDue(now);
@@ -212,7 +212,7 @@ final class TakeOverWarmUp implements AutoCloseable {
                         scenario.self.high(),
                         scenario.self.low(),
                         Advertisement.HOP_LIMIT,
-                        higherPriorityAdvert.rewind()));
+                        higherPriorityAdvertisement.rewind()));
     }
 
     private record Datagram(
@@ -234,10 +234,10 @@ final class TakeOverWarmUp implements AutoCloseable {
         arena.close();
     }
 
-    private static ByteBuffer peerAdvert(Scenario scenario) {
-        Advertisement advert = scenario.spec().advertisement(PRIORITY + 1);
-        ByteBuffer bytes = ByteBuffer.allocateDirect(AdvertisementWriter.length(advert));
-        AdvertisementWriter.encode(advert, scenario.other, scenario.self, bytes);
+    private static ByteBuffer peerAdvertisement(Scenario scenario) {
+        Advertisement advertisement = scenario.spec().advertisement(PRIORITY + 1);
+        ByteBuffer bytes = ByteBuffer.allocateDirect(AdvertisementWriter.length(advertisement));
+        AdvertisementWriter.encode(advertisement, scenario.other, scenario.self, bytes);
         return bytes;
     }
 
@@ -249,8 +249,8 @@ final class TakeOverWarmUp implements AutoCloseable {
         }
 
         @Override
-        public RawSocket ownerAdverts(int ifindex, Collection<IpAddress> sources) {
-            return Sockets.of(libc).ownerAdverts(LOOPBACK, sources);
+        public RawSocket ownerAdvertisements(int ifindex, Collection<IpAddress> sources) {
+            return Sockets.of(libc).ownerAdvertisements(LOOPBACK, sources);
         }
 
         @Override

@@ -3,12 +3,12 @@ package dev.holdfast.vrrp.engine;
 import dev.holdfast.vrrp.engine.ffi.SystemCallException;
 import dev.holdfast.vrrp.engine.loop.EngineLoop;
 import dev.holdfast.vrrp.engine.loop.RealTimeScheduling;
-import dev.holdfast.vrrp.engine.neighbours.AnnounceRateLimiter;
+import dev.holdfast.vrrp.engine.neighbors.AnnounceRateLimiter;
 import dev.holdfast.vrrp.engine.spec.EngineSpec;
 import dev.holdfast.vrrp.engine.status.EngineException;
 import dev.holdfast.vrrp.engine.status.EngineListener;
 import dev.holdfast.vrrp.engine.status.EngineStatus;
-import dev.holdfast.vrrp.engine.status.HandOverResult;
+import dev.holdfast.vrrp.engine.status.HandoverResult;
 import dev.holdfast.vrrp.engine.status.InstanceStatus;
 import dev.holdfast.vrrp.policy.EffectivePriority;
 import dev.holdfast.vrrp.wire.RejectReason;
@@ -94,7 +94,7 @@ public class VrrpEngine implements AutoCloseable {
 
     /**
      * Turns real-time scheduling (SCHED_RR, lowest priority) on or off for the event loop and the garbage collector. With
-     * it, adverts and take-overs don't wait for a CPU on a busy host. It is off at first.
+     * it, advertisements and failovers don't wait for a CPU on a busy host. It is off at first.
      *
      * @return completes, not on the loop, with why the kernel refused, as text; empty if it did not. The engine runs in
      *     either case
@@ -105,7 +105,7 @@ public class VrrpEngine implements AutoCloseable {
     }
 
     /**
-     * Limits the announcements of all instances, so that many take-overs don't flood the segment. Excess frames are delayed. The default is
+     * Limits the announcements of all instances, so that many failovers don't flood the segment. Excess frames are delayed. The default is
      * {@link AnnounceRateLimiter#DEFAULT_PER_SECOND}.
      *
      * @param framesPerSecond {@link AnnounceRateLimiter#MIN_PER_SECOND}..{@link AnnounceRateLimiter#MAX_PER_SECOND}; a gratuitous ARP is two
@@ -115,14 +115,14 @@ public class VrrpEngine implements AutoCloseable {
     }
 
     /**
-     * Runs dummy take-overs on a link that does not exist, so that the code is loaded, compiled and in memory. It runs on
+     * Runs dummy failovers on a link that does not exist, so that the code is loaded, compiled and in memory. It runs on
      * the calling thread. A refused system call ends it without harm.
      *
-     * @param takeOvers how many, usually {@link #REHEARSALS_TO_COMPILE}
+     * @param failovers how many, usually {@link #REHEARSALS_TO_COMPILE}
      */
-    public void rehearse(int takeOvers) {
+    public void rehearse(int failovers) {
         try {
-            TakeOverWarmUp.run(takeOvers);
+            TakeOverWarmUp.run(failovers);
 
         } catch (SystemCallException e) {
             LOG.debug("Skipping the warm-up: {}", e.getMessage());
@@ -153,8 +153,8 @@ public class VrrpEngine implements AutoCloseable {
      * @return completes when it is over, which takes two to three times the longest Skew_Time at most; fails with
      *     {@link IllegalArgumentException} for an unknown instance
      */
-    public CompletableFuture<List<HandOverResult>> handOver(Optional<String> instance) {
-        return handOvers(() -> manager.handOver(instance));
+    public CompletableFuture<List<HandoverResult>> handOver(Optional<String> instance) {
+        return handovers(() -> manager.handOver(instance));
     }
 
     /** Lets an instance and its sync group preempt again after {@link #handOver}. An unknown name is ignored. */
@@ -165,18 +165,18 @@ public class VrrpEngine implements AutoCloseable {
     /**
      * Lets each MASTER hand over, then calls {@link #stop}.
      *
-     * @param limit the timeout for all hand-overs; the engine then stops anyway
+     * @param limit the timeout for all handovers; the engine then stops anyway
      */
     public CompletableFuture<Void> leave(Duration limit) {
-        return handOvers(manager::leave)
+        return handovers(manager::leave)
                 .completeOnTimeout(List.of(), limit.toNanos(), TimeUnit.NANOSECONDS)
                 .handle((_, _) -> null)
                 .thenCompose(_ -> stop());
     }
 
     @SuppressWarnings("FutureReturnValueIgnored") // Both futures are waited for: the outer one gives the inner one.
-    private CompletableFuture<List<HandOverResult>> handOvers(
-            Callable<CompletableFuture<List<HandOverResult>>> command) {
+    private CompletableFuture<List<HandoverResult>> handovers(
+            Callable<CompletableFuture<List<HandoverResult>>> command) {
         return loop.call(command).thenCompose(results -> results);
     }
 

@@ -154,7 +154,7 @@ class AddressOptionsTest extends TwoEngines {
         Engines.apply(one, List.of(spec().priority(200).and(onEth1()).build())).join();
         awaitState(one, VrrpState.MASTER);
         Engines.apply(two, List.of(spec().and(onEth1()).build())).join();
-        await().until(() -> status(two).advertsReceived() > 0);
+        await().until(() -> status(two).advertisementsReceived() > 0);
         net.on(11, "ip link set eth1 down");
         awaitState(two, VrrpState.MASTER);
         assertThat(second.transitions.getLast().reason()).isEqualTo(TransitionReason.MASTER_RESIGNED);

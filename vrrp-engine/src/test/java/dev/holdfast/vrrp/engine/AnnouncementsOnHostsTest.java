@@ -33,7 +33,7 @@ class AnnouncementsOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void announcesTakeOverInBothFormsAsOftenAsConfigured() {
+    void announcesFailoverInBothFormsAsOftenAsConfigured() {
         try (Tap tap = new Tap(net, 13, IpFamily.IPV4, List.of(VIP))) {
             Engines.apply(
                             one,
@@ -50,7 +50,7 @@ class AnnouncementsOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void refreshCorrectsStaleNeighbourEntries() {
+    void refreshCorrectsStaleNeighborEntries() {
         Engines.apply(
                         one,
                         List.of(spec().v3(TENTH)
@@ -59,7 +59,8 @@ class AnnouncementsOnHostsTest extends TwoEngines {
                                 .build()))
                 .join();
         awaitState(one, VrrpState.MASTER);
-        // What another MASTER announced on its side of a cut, which gave way at the first advert it heard after that.
+        // What another MASTER announced on its side of a cut, which gave way at the first advertisement it heard after
+        // that.
         net.on(13, "ip neigh replace " + VIP + " lladdr 02:00:0a:4d:00:77 dev eth0 nud stale");
         net.on(13, "ip -6 neigh replace fd00:77::200 lladdr 02:00:0a:4d:00:77 dev eth0 nud stale");
         await().until(() -> net.on(13, "ip neigh show " + VIP).contains("02:00:0a:4d:00:0b")
@@ -131,7 +132,7 @@ class AnnouncementsOnHostsTest extends TwoEngines {
                             .map(vip -> IpAddress.parse(vip).toString())
                             .toList());
             for (int i = 1; i < 3; i++) {
-                // From the start, because one frame may be late. The take-over needs 300 ms itself.
+                // From the start, because one frame may be late. The failover needs 300 ms itself.
                 assertThat(tap.heard.get(i).atNanos() - start)
                         .isGreaterThan(Duration.ofMillis(300L + 300L * i).toNanos());
             }

@@ -54,8 +54,8 @@ class ArchitectureTest {
                         "..engine.status",
                         "..engine.loop",
                         "..engine.host",
-                        "..engine.neighbours",
-                        "..engine.advert")
+                        "..engine.neighbors",
+                        "..engine.advertisement")
                 .check(CLASSES);
         noClasses()
                 .that()

@@ -94,7 +94,7 @@ class ArrivalTest {
     @EnumSource(IpFamily.class)
     void backdatesBrieflyQueuedDatagram(IpFamily family) throws Exception {
         Passage passage = passage(family, A_MOMENT);
-        // Never earlier than it was sent, however long it took to check: that would be too early a take-over.
+        // Never earlier than it was sent, however long it took to check: that would be too early a failover.
         assertThat(passage.arrived()).isBetween(passage.sent(), passage.asked() - MILLI);
     }
 

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Timeout;
 class BeatsTest extends TwoEngines {
     private static final int INSTANCES = 16;
     private static final int GROUPS = 2;
-    private static final int ADVERTS = 31;
+    private static final int ADVERTISEMENTS = 31;
     private static final long LOOK_AGAIN_NANOS = 200_000;
     private static final long LIMIT_NANOS = 30_000_000_000L;
 
@@ -56,7 +56,7 @@ class BeatsTest extends TwoEngines {
         }
     }
 
-    /** Where in the interval each virtual router's adverts lie: the median, because a busy machine makes some of them late. */
+    /** Where in the interval each virtual router's advertisements lie: the median, because a busy machine makes some of them late. */
     private Map<Integer, Long> phases() throws Exception {
         Map<Integer, List<Long>> heard = net.inside(13, () -> {
             try (Arena arena = Arena.ofConfined()) {
@@ -81,7 +81,8 @@ class BeatsTest extends TwoEngines {
         long limit = System.nanoTime() + LIMIT_NANOS;
         try (RawSocket socket = RawSocket.open(libc, IpFamily.IPV4, Tap.ifindexOfEth0(net, 13))) {
             socket.hear(Set.of(Advertisement.GROUP_IPV4));
-            while (heard.size() < INSTANCES || heard.values().stream().anyMatch(times -> times.size() < ADVERTS)) {
+            while (heard.size() < INSTANCES
+                    || heard.values().stream().anyMatch(times -> times.size() < ADVERTISEMENTS)) {
                 assertThat(System.nanoTime())
                         .as("time to hear it all, heard %s", heard)
                         .isLessThan(limit);

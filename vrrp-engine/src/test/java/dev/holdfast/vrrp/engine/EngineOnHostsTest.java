@@ -8,12 +8,12 @@ import dev.holdfast.vrrp.engine.ffi.Layouts;
 import dev.holdfast.vrrp.engine.ffi.Libc;
 import dev.holdfast.vrrp.engine.host.AddressRepairLimit;
 import dev.holdfast.vrrp.engine.loop.FloodLimiter;
-import dev.holdfast.vrrp.engine.neighbours.NeighbourSendSocket;
+import dev.holdfast.vrrp.engine.neighbors.NeighborSendSocket;
 import dev.holdfast.vrrp.engine.raw.RawSocket;
 import dev.holdfast.vrrp.engine.spec.AnnounceSpec;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
-import dev.holdfast.vrrp.engine.status.HandOverResult;
+import dev.holdfast.vrrp.engine.status.HandoverResult;
 import dev.holdfast.vrrp.engine.status.InstanceStatus;
 import dev.holdfast.vrrp.fsm.TransitionReason;
 import dev.holdfast.vrrp.fsm.VrrpState;
@@ -88,7 +88,7 @@ class EngineOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void neighboursLearnNewHolderImmediately() {
+    void neighborsLearnNewHolderImmediately() {
         electFirst();
         net.on(13, "ip neigh replace " + VIP + " lladdr 02:00:0a:4d:00:0b dev eth0 nud stale");
         net.cut(11, true);
@@ -161,7 +161,7 @@ class EngineOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void announcesAgainWhenRoleReturnsDuringHandOver() {
+    void announcesAgainWhenRoleReturnsDuringHandover() {
         AnnounceSpec noAnswers = new AnnounceSpec(
                 1,
                 Duration.ZERO,
@@ -181,13 +181,13 @@ class EngineOnHostsTest extends TwoEngines {
                 .join();
         awaitState(one, VrrpState.MASTER);
         Engines.apply(two, List.of(spec().v3(TENTH).build())).join();
-        await().until(() -> status(two).advertsReceived() > 0);
+        await().until(() -> status(two).advertisementsReceived() > 0);
         net.on(13, "ip neigh replace " + VIP + " lladdr 02:00:0a:4d:00:0b dev eth0 nud stale");
-        CompletableFuture<List<HandOverResult>> handOver = one.handOver(Optional.of("VI_1"));
+        CompletableFuture<List<HandoverResult>> handover = one.handOver(Optional.of("VI_1"));
         awaitState(one, VrrpState.BACKUP);
         two.stop().join();
         awaitState(one, VrrpState.MASTER);
-        handOver.join();
+        handover.join();
         await().untilAsserted(
                         () -> assertThat(net.on(13, "ip neigh show " + VIP)).contains("02:00:0a:4d:00:0b"));
         assertThat(net.hasAddress(11, VIP)).isTrue();
@@ -390,7 +390,8 @@ class EngineOnHostsTest extends TwoEngines {
                                 .build()))
                 .join();
         awaitState(one, VrrpState.MASTER);
-        await().untilAsserted(() -> assertThat(status(two).advertsReceived()).isPositive());
+        await().untilAsserted(
+                        () -> assertThat(status(two).advertisementsReceived()).isPositive());
         Engines.apply(
                         two,
                         List.of(spec().priority(100)
@@ -440,8 +441,8 @@ class EngineOnHostsTest extends TwoEngines {
         Engines.apply(two, List.of(spec().priority(100).v3(TENTH).build())).join();
         awaitState(one, VrrpState.MASTER);
         awaitState(two, VrrpState.MASTER);
-        assertThat(status(one).advertsSent()).isZero();
-        assertThat(status(two).advertsReceived()).isZero();
+        assertThat(status(one).advertisementsSent()).isZero();
+        assertThat(status(two).advertisementsReceived()).isZero();
     }
 
     @Test
@@ -449,7 +450,7 @@ class EngineOnHostsTest extends TwoEngines {
         Engines.apply(one, List.of(spec().priority(255).pass("right").build())).join();
         Engines.apply(two, List.of(spec().priority(100).pass("wrong").build())).join();
         await().untilAsserted(() -> assertThat(status(two).rejected()).containsKey(RejectReason.AUTH_DATA));
-        assertThat(status(two).advertsReceived()).isZero();
+        assertThat(status(two).advertisementsReceived()).isZero();
     }
 
     @Test
@@ -488,8 +489,8 @@ class EngineOnHostsTest extends TwoEngines {
     }
 
     private static void awaitAdvertisement(VrrpEngine engine) {
-        long heard = status(engine).advertsReceived();
-        await().until(() -> status(engine).advertsReceived() > heard);
+        long heard = status(engine).advertisementsReceived();
+        await().until(() -> status(engine).advertisementsReceived() > heard);
     }
 
     private static long countFloodPackets(VrrpEngine engine) {
@@ -513,14 +514,14 @@ class EngineOnHostsTest extends TwoEngines {
         });
     }
 
-    /** Host 13 claims the address and sends adverts that have no version. */
+    /** Host 13 claims the address and sends advertisements that have no version. */
     private void floodFrom(String address, int packets) throws Exception {
         net.inside(13, () -> {
             NetworkInterface link = NetworkInterface.getByName("eth0");
             IpAddress source = IpAddress.parse(address);
             long group = Advertisement.GROUP_IPV4.low();
             try (Arena arena = Arena.ofConfined();
-                    NeighbourSendSocket arp = new NeighbourSendSocket(new Libc(arena), arena);
+                    NeighborSendSocket arp = new NeighborSendSocket(new Libc(arena), arena);
                     RawSocket socket = RawSocket.open(new Libc(arena), IpFamily.IPV4, link.getIndex())) {
                 MemorySegment datagram = arena.allocate(Ipv4Header.MIN_LENGTH + 8);
                 Ipv4Header.write(datagram.asByteBuffer(), 0, 255, source.low(), group);
@@ -602,7 +603,7 @@ class EngineOnHostsTest extends TwoEngines {
         awaitState(one, VrrpState.MASTER);
         InstanceSpec better = spec().v3(TENTH.multipliedBy(3)).priority(200).build();
         two.apply(Engines.specOf(List.of(better)), Set.of(better.name())).join();
-        await().until(() -> status(two).advertsReceived() > 6);
+        await().until(() -> status(two).advertisementsReceived() > 6);
         assertThat(status(two).state()).isEqualTo(VrrpState.BACKUP);
         two.track(better.name(), new EffectivePriority(200, List.of())).join();
         awaitState(two, VrrpState.MASTER);

@@ -77,8 +77,9 @@ class EngineUnderLoadTest {
                         .priority(priority)
                         .v3(TEN_MILLIS)
                         .addresses("10.78.0." + i)
-                        // As with adverts each second; what renewals and refreshes allocate is small, and they are no
-                        // adverts.
+                        // As with advertisements each second; what renewals and refreshes allocate is small, and they
+                        // are no
+                        // advertisements.
                         .vipLifetime(Duration.ofSeconds(4))
                         .announcements(NO_REFRESH)
                         .build())
@@ -98,12 +99,12 @@ class EngineUnderLoadTest {
 
     private static long sent(VrrpEngine engine) {
         return engine.status().join().stream()
-                .mapToLong(InstanceStatus::advertsSent)
+                .mapToLong(InstanceStatus::advertisementsSent)
                 .sum();
     }
 
     @Test
-    void handlesAdvertsWithoutAllocating() {
+    void handlesAdvertisementsWithoutAllocating() {
         Engines.apply(one, many(200)).join();
         await().until(() -> one.status().join().stream().allMatch(s -> s.state() == VrrpState.MASTER));
         Engines.apply(two, many(100)).join();
@@ -116,8 +117,8 @@ class EngineUnderLoadTest {
             await().pollDelay(Duration.ofSeconds(1)).until(() -> true);
             long bySender = allocatedBy(11) - sender;
             long byReceiver = allocatedBy(12) - receiver;
-            long adverts = sent(one) - sent;
-            return adverts > 10 * INSTANCES && bySender < 8 * adverts && byReceiver < 8 * adverts;
+            long advertisements = sent(one) - sent;
+            return advertisements > 10 * INSTANCES && bySender < 8 * advertisements && byReceiver < 8 * advertisements;
         });
         assertThat(two.status().join())
                 .allSatisfy(status -> assertThat(status.rejected()).isEmpty());
@@ -140,7 +141,7 @@ class EngineUnderLoadTest {
         });
         assertThat(one.status().join().getFirst())
                 .returns(VrrpState.MASTER, InstanceStatus::state)
-                .returns(0L, InstanceStatus::advertsReceived);
+                .returns(0L, InstanceStatus::advertisementsReceived);
     }
 
     /** The forger has no key, or sits behind a router. It uses the address of a host that was silent so far. */
@@ -158,7 +159,7 @@ class EngineUnderLoadTest {
         TwoEngines.awaitState(one, VrrpState.BACKUP);
         long sent = sent(two);
 
-        assertThat(TwoEngines.status(one).advertsReceived()).isGreaterThanOrEqualTo(sent - 1);
+        assertThat(TwoEngines.status(one).advertisementsReceived()).isGreaterThanOrEqualTo(sent - 1);
     }
 
     /** From host 12: random bytes, and in every so many datagrams the id of the running virtual router. */

@@ -35,7 +35,7 @@ class Ipv6OnHostsTest extends TwoEngines {
         Engines.apply(one, List.of(spec().priority(200).ipv6(TENTH).build())).join();
         Engines.apply(two, List.of(spec().priority(100).ipv6(TENTH).build())).join();
         awaitState(one, VrrpState.MASTER);
-        await().until(() -> status(two).advertsReceived() > 0);
+        await().until(() -> status(two).advertisementsReceived() > 0);
     }
 
     @Test
@@ -70,7 +70,7 @@ class Ipv6OnHostsTest extends TwoEngines {
     }
 
     @Test
-    void movesAddressOnSilentCutAndUpdatesNeighbours() {
+    void movesAddressOnSilentCutAndUpdatesNeighbors() {
         electFirst();
         net.on(13, "ip -6 neigh replace " + VIP + " lladdr 02:00:0a:4d:00:0b dev eth0 nud stale");
         net.cut(11, true);
@@ -129,13 +129,13 @@ class Ipv6OnHostsTest extends TwoEngines {
                                 .build()))
                 .join();
         awaitState(one, VrrpState.MASTER);
-        await().until(() -> status(two).advertsReceived() > 0);
+        await().until(() -> status(two).advertisementsReceived() > 0);
         assertThat(status(two).state()).isEqualTo(VrrpState.BACKUP);
         assertThat(status(two).rejected()).isEmpty();
     }
 
     @Test
-    void rejectsRoutedAdvertOrWrongChecksum() {
+    void rejectsRoutedAdvertisementOrWrongChecksum() {
         Engines.apply(one, List.of(spec().ipv6(TENTH).build())).join();
         awaitState(one, VrrpState.MASTER);
         byte[] wrongChecksum = {
@@ -147,7 +147,7 @@ class Ipv6OnHostsTest extends TwoEngines {
         await().until(() -> status(one).rejected().containsKey(RejectReason.CHECKSUM));
         assertThat(status(one))
                 .returns(VrrpState.MASTER, InstanceStatus::state)
-                .returns(0L, InstanceStatus::advertsReceived);
+                .returns(0L, InstanceStatus::advertisementsReceived);
     }
 
     /** From host 12 to host 11. */

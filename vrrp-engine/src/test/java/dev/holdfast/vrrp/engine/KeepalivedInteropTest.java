@@ -168,7 +168,7 @@ class KeepalivedInteropTest {
         Process first = startKeepalived(dialect, 150);
         await().until(() -> holds(dialect, 12));
         startOurs(dialect, 100);
-        await().until(() -> ours().advertsReceived() > 0);
+        await().until(() -> ours().advertisementsReceived() > 0);
         assertThat(ours().masterAddress()).hasToString("Optional[" + dialect.keepalivedAddress() + "]");
         assertThat(ours().masterPriority()).isEqualTo(150);
 
@@ -197,7 +197,7 @@ class KeepalivedInteropTest {
                         engine,
                         List.of(spec().v3(Duration.ofMillis(100)).addresses(own).build()))
                 .join();
-        await().until(() -> ours().advertsReceived() > 0);
+        await().until(() -> ours().advertisementsReceived() > 0);
 
         net.cut(12, true);
         awaitOurs(VrrpState.MASTER);
@@ -213,7 +213,7 @@ class KeepalivedInteropTest {
         awaitOurs(VrrpState.MASTER);
         startKeepalived(dialect, 100);
         await().until(() -> log().contains("Entering BACKUP STATE"));
-        // A keepalived that refused our adverts would have taken the role by then.
+        // A keepalived that refused our advertisements would have taken the role by then.
         await().pollDelay(dialect.masterDown()).until(() -> true);
         assertThat(holds(dialect, 12)).isFalse();
         assertThat(log()).doesNotContain("MASTER STATE");

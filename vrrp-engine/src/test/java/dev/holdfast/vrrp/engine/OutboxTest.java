@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.vrrp.engine.ffi.Errno;
 import dev.holdfast.vrrp.engine.ffi.Libc;
-import dev.holdfast.vrrp.engine.raw.AdvertFrames;
+import dev.holdfast.vrrp.engine.raw.AdvertisementFrames;
 import dev.holdfast.vrrp.engine.raw.RawSocket;
 import dev.holdfast.vrrp.engine.raw.SendBatch;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
@@ -75,26 +75,27 @@ class OutboxTest {
             this.other = RawSocket.openToSend(libc, family, LOOPBACK);
         }
 
-        AdvertFrames advert(int vrid) {
-            return advert(vrid, LOOPBACK);
+        AdvertisementFrames advertisement(int vrid) {
+            return advertisement(vrid, LOOPBACK);
         }
 
-        AdvertFrames advert(int vrid, int ifindex) {
+        AdvertisementFrames advertisement(int vrid, int ifindex) {
             InstanceSpec spec = InstanceSpec.builder("VI_" + vrid, "lo", vrid)
                     .version(VrrpVersion.V3)
                     .family(family)
-                    .advertInterval(Duration.ofSeconds(1))
+                    .advertisementInterval(Duration.ofSeconds(1))
                     .addresses(List.of(VipAddress.parse(family == IpFamily.IPV4 ? "192.0.2.1/32" : "2001:db8::1/128")))
                     .build();
-            AdvertFrames.Addressing way = new AdvertFrames.Addressing(home, List.of(home), ifindex, 255, true, false);
-            return new AdvertFrames(
+            AdvertisementFrames.Addressing way =
+                    new AdvertisementFrames.Addressing(home, List.of(home), ifindex, 255, true, false);
+            return new AdvertisementFrames(
                     spec.advertisement(100),
                     way,
                     null,
                     failure -> failures.add(spec.name() + " " + Errno.describe(failure)));
         }
 
-        void post(AdvertFrames frames) {
+        void post(AdvertisementFrames frames) {
             frames.post(outbox, sender);
         }
 
@@ -122,7 +123,7 @@ class OutboxTest {
     void sendsPostedDatagramsOnFlush(IpFamily family) throws Exception {
         play(family, stage -> {
             for (int vrid = 1; vrid <= 5; vrid++) {
-                stage.post(stage.advert(vrid));
+                stage.post(stage.advertisement(vrid));
             }
             assertThat(stage.heard()).isEmpty();
             stage.outbox.flush();
@@ -138,7 +139,7 @@ class OutboxTest {
     void reportsFailureToSenderAndSendsTheRest(IpFamily family) throws Exception {
         play(family, stage -> {
             for (int vrid = 1; vrid <= 6; vrid++) {
-                stage.post(stage.advert(vrid, vrid == 1 || vrid == 4 || vrid == 5 ? NOWHERE : LOOPBACK));
+                stage.post(stage.advertisement(vrid, vrid == 1 || vrid == 4 || vrid == 5 ? NOWHERE : LOOPBACK));
             }
             stage.outbox.flush();
             assertThat(stage.heard()).containsExactly(2, 3, 6);
@@ -150,10 +151,10 @@ class OutboxTest {
     @Test
     void keepsSocketsSeparate() throws Exception {
         play(IpFamily.IPV4, stage -> {
-            stage.advert(1).post(stage.outbox, stage.sender);
-            stage.advert(2).post(stage.outbox, stage.other);
+            stage.advertisement(1).post(stage.outbox, stage.sender);
+            stage.advertisement(2).post(stage.outbox, stage.other);
             assertThat(stage.heard()).containsExactly(1);
-            stage.advert(3).post(stage.outbox, stage.sender);
+            stage.advertisement(3).post(stage.outbox, stage.sender);
             stage.outbox.flush();
             assertThat(stage.heard()).containsExactly(2, 3);
             assertThat(stage.failures).isEmpty();
@@ -166,10 +167,10 @@ class OutboxTest {
     void sendsBatchesOfAnySizeInOrder(long seed) throws Exception {
         Random random = new Random(seed);
         play(IpFamily.IPV4, stage -> {
-            List<AdvertFrames> frames = new ArrayList<>();
+            List<AdvertisementFrames> frames = new ArrayList<>();
             List<Integer> order = new ArrayList<>();
             for (int vrid = 1; vrid <= 255; vrid++) {
-                frames.add(stage.advert(vrid));
+                frames.add(stage.advertisement(vrid));
                 order.add(vrid);
             }
             for (int round = 0; round < 40; round++) {
@@ -178,7 +179,7 @@ class OutboxTest {
                     case 0 -> Collections.shuffle(order, random);
                     case 1 -> {
                         int changed = random.nextInt(255);
-                        frames.set(changed, stage.advert(changed + 1)).close();
+                        frames.set(changed, stage.advertisement(changed + 1)).close();
                     }
                     default -> {}
                 }

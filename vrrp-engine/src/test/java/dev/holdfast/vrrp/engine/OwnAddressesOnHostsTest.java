@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 import dev.holdfast.vrrp.engine.spec.AddressOptions;
 import dev.holdfast.vrrp.engine.spec.AnnounceSpec;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
-import dev.holdfast.vrrp.engine.status.HandOverResult;
+import dev.holdfast.vrrp.engine.status.HandoverResult;
 import dev.holdfast.vrrp.fsm.TransitionReason;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.wire.RejectReason;
@@ -78,7 +78,7 @@ class OwnAddressesOnHostsTest extends TwoEngines {
         net.on(12, "sysctl -qw net.ipv4.conf.eth0.accept_local=" + acceptLocal);
         Engines.apply(one, List.of(ofFirstHost(255).build())).join();
         Engines.apply(two, List.of(ofFirstHost(100).build())).join();
-        await().until(() -> status(two).advertsReceived() > 0);
+        await().until(() -> status(two).advertisementsReceived() > 0);
 
         net.cut(11, true);
         awaitState(two, VrrpState.MASTER);
@@ -95,9 +95,9 @@ class OwnAddressesOnHostsTest extends TwoEngines {
         await().until(() -> {
             Engines.apply(one, List.of()).join();
             awaitState(two, VrrpState.MASTER);
-            CompletableFuture<List<HandOverResult>> handOver = two.handOver(Optional.of("VI_1"));
+            CompletableFuture<List<HandoverResult>> handover = two.handOver(Optional.of("VI_1"));
             Engines.apply(one, List.of(ofFirstHost(255).build())).join();
-            return handOver.join().getFirst().outcome() == HandOverResult.Outcome.HANDED_OVER;
+            return handover.join().getFirst().outcome() == HandoverResult.Outcome.HANDED_OVER;
         });
     }
 
@@ -110,7 +110,7 @@ class OwnAddressesOnHostsTest extends TwoEngines {
                         List.of(spec().priority(255).ipv6(TENTH).addresses(own).build()))
                 .join();
         Engines.apply(two, List.of(spec().ipv6(TENTH).addresses(own).build())).join();
-        await().until(() -> status(two).advertsReceived() > 0);
+        await().until(() -> status(two).advertisementsReceived() > 0);
 
         net.cut(11, true);
         awaitState(two, VrrpState.MASTER);
@@ -228,7 +228,7 @@ class OwnAddressesOnHostsTest extends TwoEngines {
         Engines.apply(one, List.of(spec().priority(200).v3(TENTH).build())).join();
         awaitState(one, VrrpState.MASTER);
         Engines.apply(two, List.of(spec().v3(TENTH).build())).join();
-        await().until(() -> status(two).advertsReceived() > 0);
+        await().until(() -> status(two).advertisementsReceived() > 0);
         net.on(11, "ip addr del 10.77.0.11/24 dev eth0");
         awaitState(two, VrrpState.MASTER);
         assertThat(second.transitions.getLast().reason()).isEqualTo(TransitionReason.MASTER_RESIGNED);
@@ -249,7 +249,7 @@ class OwnAddressesOnHostsTest extends TwoEngines {
 
     /** A cable between two hosts loses its carrier when one of them dies. */
     @Test
-    void toleratesCarrierLossOnAdvertOnlyLink() {
+    void toleratesCarrierLossOnAdvertisementOnlyLink() {
         net.addSecondLink(11, 12);
         SpecBuilder heartbeat = spec().on("eth1")
                 .v3(TENTH)
@@ -259,7 +259,7 @@ class OwnAddressesOnHostsTest extends TwoEngines {
         Engines.apply(two, List.of(heartbeat.priority(200).build())).join();
         awaitState(two, VrrpState.MASTER);
         Engines.apply(one, List.of(heartbeat.priority(100).build())).join();
-        await().until(() -> status(one).advertsReceived() > 0);
+        await().until(() -> status(one).advertisementsReceived() > 0);
         assertThat(net.hasAddress(11, VIP)).isFalse();
 
         net.secondCarrier(11, false);
@@ -287,7 +287,7 @@ class OwnAddressesOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void masterWithBlockedAdvertsYieldsToRival() {
+    void masterWithBlockedAdvertisementsYieldsToRival() {
         Engines.apply(one, List.of(spec().priority(200).v3(TENTH).build())).join();
         awaitState(one, VrrpState.MASTER);
         net.on(11, "nft add table ip filter");
@@ -310,7 +310,7 @@ class OwnAddressesOnHostsTest extends TwoEngines {
         Engines.apply(two, List.of(spec().priority(200).ipv6(TENTH).build())).join();
         awaitState(two, VrrpState.MASTER);
         Engines.apply(one, List.of(spec().ipv6(TENTH).build())).join();
-        await().until(() -> status(one).advertsReceived() > 5);
+        await().until(() -> status(one).advertisementsReceived() > 5);
         assertThat(status(one).state()).isEqualTo(VrrpState.BACKUP);
     }
 }

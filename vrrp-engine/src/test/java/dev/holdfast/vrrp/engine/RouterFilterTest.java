@@ -43,7 +43,7 @@ class RouterFilterTest {
 
     @ParameterizedTest
     @EnumSource(IpFamily.class)
-    void dropsOnlyUnwantedAdverts(IpFamily family) throws Exception {
+    void dropsOnlyUnwantedAdvertisements(IpFamily family) throws Exception {
         try (TestNet net = new TestNet(1)) {
             net.on(1, "sysctl -qw net.ipv6.conf.lo.disable_ipv6=0");
             List<List<Integer>> heard = net.inside(1, () -> {

@@ -38,12 +38,12 @@ class ShortOutagesTest extends TwoEngines {
                 .until(() -> status(one).faults().contains("interface eth0 is waiting for its up delay"));
         net.cut(12, false);
         awaitState(one, VrrpState.BACKUP);
-        assertThat(status(one).advertsSent()).isZero();
+        assertThat(status(one).advertisementsSent()).isZero();
         assertThat(first.links).endsWith("eth0 COMING_UP", "eth0 UP");
     }
 
     @Test
-    void ignoresCarrierLossShorterThanTwoAdverts() {
+    void ignoresCarrierLossShorterThanTwoAdvertisements() {
         startWithDelays(spec().v3(Duration.ofMillis(1500)).priority(255));
         net.carrier(11, false);
         await().until(() -> net.on(11, "ip link show eth0").contains("state DOWN"));

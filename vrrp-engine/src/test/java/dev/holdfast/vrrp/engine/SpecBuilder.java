@@ -32,7 +32,7 @@ public final class SpecBuilder {
     VrrpVersion version = VrrpVersion.V2;
     IpFamily family = IpFamily.IPV4;
     int priority = 100;
-    public Duration advertInterval = Duration.ofSeconds(1);
+    public Duration advertisementInterval = Duration.ofSeconds(1);
     boolean preempt = true;
     List<VipAddress> addresses = List.of(VipAddress.parse("10.77.0.100/24"));
     List<VipAddress> excluded = List.of();
@@ -73,7 +73,7 @@ public final class SpecBuilder {
 
     public SpecBuilder v3(Duration interval) {
         version = VrrpVersion.V3;
-        advertInterval = interval;
+        advertisementInterval = interval;
         return this;
     }
 
@@ -174,7 +174,7 @@ public final class SpecBuilder {
         return this;
     }
 
-    /** To one peer with a TTL, from whom adverts may arrive with a range of them. */
+    /** To one peer with a TTL, from whom advertisements may arrive with a range of them. */
     public SpecBuilder unicast(String peer, int ttl, int minTtl, int maxTtl) {
         transport = new Transport.Unicast(
                 Optional.empty(), List.of(new Transport.Peer(IpAddress.parse(peer), minTtl, maxTtl)), ttl, true, false);
@@ -213,7 +213,7 @@ public final class SpecBuilder {
                 .version(version)
                 .family(family)
                 .priority(priority)
-                .advertInterval(advertInterval)
+                .advertisementInterval(advertisementInterval)
                 .preempt(preempt)
                 .addresses(addresses)
                 .excludedAddresses(excluded)

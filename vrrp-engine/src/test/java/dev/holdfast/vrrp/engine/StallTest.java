@@ -52,10 +52,10 @@ class StallTest extends TwoEngines {
         awaitState(one, VrrpState.MASTER);
         Engines.apply(two, List.of(spec().priority(100).noPreempt().v3(TENTH).build()))
                 .join();
-        await().until(() -> status(two).advertsReceived() > 0);
+        await().until(() -> status(two).advertisementsReceived() > 0);
 
         stallUntil(one, () -> status(two).state() == VrrpState.MASTER && net.hasAddress(12, VIP));
-        long heardByTwo = status(two).advertsReceived();
+        long heardByTwo = status(two).advertisementsReceived();
 
         awaitState(one, VrrpState.BACKUP);
         assertThat(net.hasAddress(11, VIP)).isFalse();
@@ -63,7 +63,7 @@ class StallTest extends TwoEngines {
         await().during(Duration.ofMillis(600)).until(() -> status(one).state() == VrrpState.BACKUP);
         assertThat(status(two))
                 .returns(VrrpState.MASTER, InstanceStatus::state)
-                .returns(heardByTwo, InstanceStatus::advertsReceived);
+                .returns(heardByTwo, InstanceStatus::advertisementsReceived);
         assertThat(second.transitions).hasSize(2);
         assertThat(first.troubles).isEmpty();
     }
@@ -73,9 +73,9 @@ class StallTest extends TwoEngines {
         Engines.apply(one, List.of(spec().priority(200).v3(TENTH).build())).join();
         awaitState(one, VrrpState.MASTER);
         Engines.apply(two, List.of(spec().priority(100).v3(TENTH).build())).join();
-        await().until(() -> status(two).advertsReceived() > 0);
-        long sent = status(one).advertsSent();
-        stallUntil(two, () -> status(one).advertsSent() > sent + 8);
+        await().until(() -> status(two).advertisementsReceived() > 0);
+        long sent = status(one).advertisementsSent();
+        stallUntil(two, () -> status(one).advertisementsSent() > sent + 8);
         await().during(Duration.ofMillis(600)).until(() -> status(two).state() == VrrpState.BACKUP);
         assertThat(second.transitions).hasSize(1);
     }
@@ -102,7 +102,7 @@ class StallTest extends TwoEngines {
         Process stopped = EngineProcess.start(net, 11, log, 200, 100);
         await().until(() -> net.hasAddress(11, VIP));
         Engines.apply(two, List.of(spec().priority(100).v3(TENTH).build())).join();
-        await().until(() -> status(two).advertsReceived() > 0);
+        await().until(() -> status(two).advertisementsReceived() > 0);
         TestNet.run("kill -STOP " + stopped.pid());
         awaitState(two, VrrpState.MASTER);
         await().until(() -> !net.hasAddress(11, VIP));

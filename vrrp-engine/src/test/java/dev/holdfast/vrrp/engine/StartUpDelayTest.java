@@ -38,7 +38,7 @@ class StartUpDelayTest extends TwoEngines {
                         Instant.now().plus(delay).plusMillis(100));
         await().untilAsserted(() -> assertThat(status(one).masterAddress()).hasToString("Optional[10.77.0.12]"));
         assertThat(status(one).state()).isEqualTo(VrrpState.INIT);
-        assertThat(status(one).advertsSent()).isZero();
+        assertThat(status(one).advertisementsSent()).isZero();
     }
 
     @Test

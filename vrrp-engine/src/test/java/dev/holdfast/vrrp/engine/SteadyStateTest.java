@@ -21,8 +21,8 @@ import org.junit.jupiter.api.Timeout;
 class SteadyStateTest extends TwoEngines {
     private static final int INSTANCES = 30;
     private static final Duration WINDOW = Duration.ofSeconds(1);
-    /** Renewals and conflict probes, a few a second for each instance, share it with the adverts. */
-    private static final double BYTES_PER_ADVERT = 16;
+    /** Renewals and conflict probes, a few a second for each instance, share it with the advertisements. */
+    private static final double BYTES_PER_ADVERTISEMENT = 16;
 
     private final ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
 
@@ -45,7 +45,7 @@ class SteadyStateTest extends TwoEngines {
 
     private static long sent(VrrpEngine engine) {
         return engine.status().join().stream()
-                .mapToLong(InstanceStatus::advertsSent)
+                .mapToLong(InstanceStatus::advertisementsSent)
                 .sum();
     }
 
@@ -56,7 +56,7 @@ class SteadyStateTest extends TwoEngines {
     }
 
     @Test
-    void producesNoGarbageOverThousandsOfAdverts() {
+    void producesNoGarbageOverThousandsOfAdvertisements() {
         Engines.apply(one, instances(200)).join();
         awaitState(one, VrrpState.MASTER);
         Engines.apply(two, instances(100)).join();
@@ -72,10 +72,14 @@ class SteadyStateTest extends TwoEngines {
             awaitTime();
             sending = threads.getThreadAllocatedBytes(sender) - sending;
             receiving = threads.getThreadAllocatedBytes(receiver) - receiving;
-            double adverts = sent(one) - before;
-            assertThat(adverts).as("adverts in %s", WINDOW).isGreaterThan(INSTANCES * 10);
-            assertThat(sending / adverts).as("bytes per advert sent").isLessThan(BYTES_PER_ADVERT);
-            assertThat(receiving / adverts).as("bytes per advert received").isLessThan(BYTES_PER_ADVERT);
+            double advertisements = sent(one) - before;
+            assertThat(advertisements).as("advertisements in %s", WINDOW).isGreaterThan(INSTANCES * 10);
+            assertThat(sending / advertisements)
+                    .as("bytes per advertisement sent")
+                    .isLessThan(BYTES_PER_ADVERTISEMENT);
+            assertThat(receiving / advertisements)
+                    .as("bytes per advertisement received")
+                    .isLessThan(BYTES_PER_ADVERTISEMENT);
         });
     }
 }

@@ -8,7 +8,7 @@ import static org.awaitility.Awaitility.await;
 import dev.holdfast.vrrp.engine.spec.EngineSpec;
 import dev.holdfast.vrrp.engine.spec.EngineSpec.GroupSpec;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
-import dev.holdfast.vrrp.engine.status.HandOverResult;
+import dev.holdfast.vrrp.engine.status.HandoverResult;
 import dev.holdfast.vrrp.fsm.TransitionReason;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import java.time.Duration;
@@ -138,12 +138,12 @@ class SyncGroupOnHostsTest extends TwoEngines {
     @Test
     void handsOverWholeGroupWithOneMember() {
         electFirst();
-        List<HandOverResult> results = one.handOver(Optional.of("inner")).join();
+        List<HandoverResult> results = one.handOver(Optional.of("inner")).join();
         assertThat(results)
-                .extracting(HandOverResult::instance, HandOverResult::outcome)
+                .extracting(HandoverResult::instance, HandoverResult::outcome)
                 .containsExactly(
-                        tuple("outer", HandOverResult.Outcome.HANDED_OVER),
-                        tuple("inner", HandOverResult.Outcome.HANDED_OVER));
+                        tuple("outer", HandoverResult.Outcome.HANDED_OVER),
+                        tuple("inner", HandoverResult.Outcome.HANDED_OVER));
         assertThat(holdsNone(11)).isTrue();
         assertThat(holdsBoth(12)).isTrue();
         assertThat(groupState(two)).isEqualTo(VrrpState.MASTER);
@@ -158,8 +158,8 @@ class SyncGroupOnHostsTest extends TwoEngines {
         // Its successor can't speak there; where nobody is heard, the address goes in the end all the same.
         net.cutSecond(12, true);
         assertThat(one.handOver(Optional.of("outer")).join())
-                .extracting(HandOverResult::outcome)
-                .containsExactly(HandOverResult.Outcome.HANDED_OVER, HandOverResult.Outcome.INTERRUPTED);
+                .extracting(HandoverResult::outcome)
+                .containsExactly(HandoverResult.Outcome.HANDED_OVER, HandoverResult.Outcome.INTERRUPTED);
         assertThat(holdsNone(11)).isTrue();
         assertThat(holdsBoth(12)).isTrue();
         net.cutSecond(12, false);

@@ -2,10 +2,10 @@ package dev.holdfast.vrrp.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.vrrp.engine.advert.Sockets;
+import dev.holdfast.vrrp.engine.advertisement.Sockets;
 import dev.holdfast.vrrp.engine.ffi.Errno;
 import dev.holdfast.vrrp.engine.ffi.SystemCallException;
-import dev.holdfast.vrrp.engine.neighbours.AddressClaimSocket;
+import dev.holdfast.vrrp.engine.neighbors.AddressClaimSocket;
 import dev.holdfast.vrrp.engine.raw.RawSocket;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.net.IpFamily;
@@ -82,7 +82,7 @@ class TakeOverWarmUpTest {
     }
 
     @Test
-    void rehearsesTakeOversWithoutSideEffects() throws Exception {
+    void rehearsesFailoversWithoutSideEffects() throws Exception {
         Map<String, Long> sent = sent();
         String addresses = addresses();
         String sockets = sockets();
@@ -110,7 +110,7 @@ class TakeOverWarmUpTest {
         }
 
         @Override
-        public RawSocket ownerAdverts(int ifindex, Collection<IpAddress> sources) {
+        public RawSocket ownerAdvertisements(int ifindex, Collection<IpAddress> sources) {
             throw new SystemCallException("a packet socket cannot be opened", -Errno.EMFILE.number());
         }
 

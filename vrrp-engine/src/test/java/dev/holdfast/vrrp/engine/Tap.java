@@ -2,9 +2,9 @@ package dev.holdfast.vrrp.engine;
 
 import dev.holdfast.vrrp.engine.ffi.Libc;
 import dev.holdfast.vrrp.engine.loop.RealTimeScheduling;
-import dev.holdfast.vrrp.engine.neighbours.AddressClaimSocket;
-import dev.holdfast.vrrp.engine.neighbours.ArpListener;
-import dev.holdfast.vrrp.engine.neighbours.NeighbourAdvertListener;
+import dev.holdfast.vrrp.engine.neighbors.AddressClaimSocket;
+import dev.holdfast.vrrp.engine.neighbors.ArpListener;
+import dev.holdfast.vrrp.engine.neighbors.NeighborAdvertisementListener;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.net.IpFamily;
 import dev.holdfast.vrrp.wire.AddressClaim;
@@ -39,7 +39,7 @@ final class Tap implements AutoCloseable {
             try (Arena arena = Arena.ofConfined();
                     AddressClaimSocket listener = family == IpFamily.IPV4
                             ? new ArpListener(new Libc(arena), ifindex)
-                            : new NeighbourAdvertListener(new Libc(arena), ifindex)) {
+                            : new NeighborAdvertisementListener(new Libc(arena), ifindex)) {
                 // A frame has the time at which it is read here.
                 var _ = RealTimeScheduling.set(true);
                 listener.listenFor(addresses.stream().map(IpAddress::parse).toList());

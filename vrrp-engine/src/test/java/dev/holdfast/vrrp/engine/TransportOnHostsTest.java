@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.holdfast.vrrp.engine.spec.InstanceSpec.RivalPolicy;
-import dev.holdfast.vrrp.engine.status.HandOverResult;
+import dev.holdfast.vrrp.engine.status.HandoverResult;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.wire.RejectReason;
 import java.time.Duration;
@@ -51,7 +51,8 @@ class TransportOnHostsTest extends TwoEngines {
                 .join();
         awaitState(one, VrrpState.MASTER);
         await().untilAsserted(() -> assertThat(two.status().join())
-                .allSatisfy(status -> assertThat(status.advertsReceived()).isGreaterThan(3)));
+                .allSatisfy(
+                        status -> assertThat(status.advertisementsReceived()).isGreaterThan(3)));
         awaitState(two, VrrpState.BACKUP);
         assertThat(net.on(12, "ip -4 maddr show dev eth0")).contains("224.0.0.18", "224.0.0.99");
 
@@ -70,7 +71,7 @@ class TransportOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void rejectsAdvertForOtherMulticastGroup() {
+    void rejectsAdvertisementForOtherMulticastGroup() {
         Engines.apply(
                         one,
                         List.of(spec().priority(255)
@@ -86,7 +87,7 @@ class TransportOnHostsTest extends TwoEngines {
                 .join();
         await().untilAsserted(() -> assertThat(status(two).rejected().getOrDefault(RejectReason.DESTINATION, 0L))
                 .isPositive());
-        assertThat(status(two).advertsReceived()).isZero();
+        assertThat(status(two).advertisementsReceived()).isZero();
     }
 
     @Test
@@ -101,7 +102,8 @@ class TransportOnHostsTest extends TwoEngines {
         Engines.apply(two, List.of(spec().ipv6(TENTH).group("ff02::99").build()))
                 .join();
         awaitState(one, VrrpState.MASTER);
-        await().untilAsserted(() -> assertThat(status(two).advertsReceived()).isGreaterThan(3));
+        await().untilAsserted(
+                        () -> assertThat(status(two).advertisementsReceived()).isGreaterThan(3));
         assertThat(status(two).state()).isEqualTo(VrrpState.BACKUP);
         assertThat(net.on(12, "ip -6 maddr show dev eth0")).contains("ff02::99").doesNotContain("ff02::12");
     }
@@ -128,7 +130,8 @@ class TransportOnHostsTest extends TwoEngines {
         SpecBuilder receiver = base(ipv6).unicast(host(ipv6, 11), 255, 64, 64).source(host(ipv6, 12));
         Engines.apply(two, List.of(receiver.build())).join();
         awaitState(one, VrrpState.MASTER);
-        await().untilAsserted(() -> assertThat(status(two).advertsReceived()).isGreaterThan(3));
+        await().untilAsserted(
+                        () -> assertThat(status(two).advertisementsReceived()).isGreaterThan(3));
         assertThat(status(two).state()).isEqualTo(VrrpState.BACKUP);
         assertThat(status(two).rejected()).isEmpty();
 
@@ -155,7 +158,7 @@ class TransportOnHostsTest extends TwoEngines {
                                 .source(host(ipv6, 12))
                                 .build()))
                 .join();
-        await().until(() -> status(two).advertsSent() > 1);
+        await().until(() -> status(two).advertisementsSent() > 1);
         net.cut(11, false);
         Engines.apply(
                         one,
@@ -166,25 +169,25 @@ class TransportOnHostsTest extends TwoEngines {
                                 .source(host(ipv6, 11))
                                 .build()))
                 .join();
-        awaitAdvertsAsBackup();
+        awaitAdvertisementsAsBackup();
 
         net.carrier(11, false);
         awaitState(one, VrrpState.FAULT);
         net.on(12, "ip neigh flush dev eth0");
         await().until(() -> net.on(12, "ip neigh").contains("INCOMPLETE"));
         net.carrier(11, true);
-        awaitAdvertsAsBackup();
+        awaitAdvertisementsAsBackup();
     }
 
-    private void awaitAdvertsAsBackup() {
-        long before = status(one).advertsReceived();
-        await().until(() ->
-                status(one).advertsReceived() > before + 10 || status(one).advertsSent() > 0);
-        assertThat(status(one).advertsSent()).isZero();
+    private void awaitAdvertisementsAsBackup() {
+        long before = status(one).advertisementsReceived();
+        await().until(() -> status(one).advertisementsReceived() > before + 10
+                || status(one).advertisementsSent() > 0);
+        assertThat(status(one).advertisementsSent()).isZero();
     }
 
     @Test
-    void deadPeersDoNotDelayAdvertsToOthers() {
+    void deadPeersDoNotDelayAdvertisementsToOthers() {
         Engines.apply(
                         one,
                         IntStream.rangeClosed(1, 20)
@@ -196,7 +199,7 @@ class TransportOnHostsTest extends TwoEngines {
                                         .build())
                                 .toList())
                 .join();
-        await().until(() -> status(one).advertsSent() > 25 || !first.troubles.isEmpty());
+        await().until(() -> status(one).advertisementsSent() > 25 || !first.troubles.isEmpty());
         assertThat(first.troubles).isEmpty();
     }
 
@@ -207,12 +210,12 @@ class TransportOnHostsTest extends TwoEngines {
                         one,
                         List.of(base(false).priority(255).unicast("10.77.0.12").build()))
                 .join();
-        await().until(() -> status(two).advertsReceived() > 1);
+        await().until(() -> status(two).advertisementsReceived() > 1);
         assertThat(one.handOver(Optional.empty()).join())
-                .extracting(HandOverResult::outcome)
-                .containsExactly(HandOverResult.Outcome.HANDED_OVER);
-        long before = status(one).advertsReceived();
-        await().until(() -> status(one).advertsReceived() > before + 5);
+                .extracting(HandoverResult::outcome)
+                .containsExactly(HandoverResult.Outcome.HANDED_OVER);
+        long before = status(one).advertisementsReceived();
+        await().until(() -> status(one).advertisementsReceived() > before + 5);
         assertThat(status(one).state()).isEqualTo(VrrpState.BACKUP);
     }
 
@@ -234,10 +237,10 @@ class TransportOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void ignoresReflectedAdvert() {
+    void ignoresReflectedAdvertisement() {
         net.reflect(11);
         Engines.apply(one, List.of(base(true).build())).join();
-        await().until(() -> status(one).advertsSent() > 3);
+        await().until(() -> status(one).advertisementsSent() > 3);
         assertThat(status(one).rejected()).isEmpty();
     }
 
@@ -277,7 +280,7 @@ class TransportOnHostsTest extends TwoEngines {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void yieldsWithFinalAdvertOnlyIfConfigured(boolean lastWord) {
+    void yieldsWithFinalAdvertisementOnlyIfConfigured(boolean lastWord) {
         Engines.apply(
                         one,
                         List.of(spec().priority(255)
@@ -288,7 +291,7 @@ class TransportOnHostsTest extends TwoEngines {
         // As an owner too; its address is the higher one.
         Engines.apply(two, List.of(spec().priority(255).v3(TENTH).build())).join();
         awaitState(one, VrrpState.BACKUP);
-        assertThat(status(one).advertsSent()).isEqualTo(lastWord ? 2 : 1);
+        assertThat(status(one).advertisementsSent()).isEqualTo(lastWord ? 2 : 1);
     }
 
     @ParameterizedTest
@@ -303,9 +306,9 @@ class TransportOnHostsTest extends TwoEngines {
                 .join();
         Engines.apply(one, List.of(spec().priority(255).v3(TENTH).build())).join();
         if (silent) {
-            await().untilAsserted(
-                            () -> assertThat(status(two).advertsReceived()).isGreaterThan(5));
-            assertThat(status(two).advertsSent()).isEqualTo(1);
+            await().untilAsserted(() ->
+                    assertThat(status(two).advertisementsReceived()).isGreaterThan(5));
+            assertThat(status(two).advertisementsSent()).isEqualTo(1);
             assertThat(status(one).state()).isEqualTo(VrrpState.MASTER);
         } else {
             awaitState(one, VrrpState.BACKUP);

@@ -119,7 +119,7 @@ class VipConflictTest {
 
     @ParameterizedTest
     @EnumSource(Side.class)
-    void detectsSecondMasterBehindVrrpFilterAndCorrectsNeighbours(Side side) {
+    void detectsSecondMasterBehindVrrpFilterAndCorrectsNeighbors(Side side) {
         RecordingListener second = new RecordingListener();
         net.plugAnother(13);
         net.enableIpv6(13);
@@ -149,7 +149,7 @@ class VipConflictTest {
 
     @ParameterizedTest
     @EnumSource(Side.class)
-    void reportsNoConflictOnTakeOver(Side side) {
+    void reportsNoConflictOnFailover(Side side) {
         startFirst(side);
         RecordingListener second = new RecordingListener();
         try (VrrpEngine two = net.engine(12, second)) {

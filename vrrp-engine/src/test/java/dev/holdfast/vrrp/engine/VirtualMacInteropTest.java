@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** The virtual MAC beside a keepalived with {@code use_vmac}. Ours is host 11, keepalived's host 12, host 13 a neighbour. */
+/** The virtual MAC beside a keepalived with {@code use_vmac}. Ours is host 11, keepalived's host 12, host 13 a neighbor. */
 @Timeout(180)
 class VirtualMacInteropTest extends TwoEngines {
 
@@ -58,8 +58,8 @@ class VirtualMacInteropTest extends TwoEngines {
                         "vrrp.51",
                         mac),
                 new Dialect(
-                        // It hears adverts on its own interface, and there none with the virtual MAC.
-                        "version 3, adverts from the base",
+                        // It hears advertisements on its own interface, and there none with the virtual MAC.
+                        "version 3, advertisements from the base",
                         s -> s.v3(TENTH).virtualMac(VirtualMac.Transmit.BASE),
                         "version 3\nadvert_int 0.1\nuse_vmac\nvmac_xmit_base",
                         ipv4,
@@ -122,14 +122,14 @@ class VirtualMacInteropTest extends TwoEngines {
         await().ignoreExceptions().untilAsserted(() -> net.on(13, "ping -c 1 -W 1 " + dialect.vip()));
     }
 
-    private Path monitorNeighbours() throws IOException {
-        Path output = folder.resolve("neighbours");
+    private Path monitorNeighbors() throws IOException {
+        Path output = folder.resolve("neighbors");
         net.start(13, output, "ip", "monitor", "neigh");
         return output;
     }
 
-    private static void assertNeverAnother(Path neighbours, Dialect dialect) throws IOException {
-        assertThat(Files.readString(neighbours).lines())
+    private static void assertNeverAnother(Path neighbors, Dialect dialect) throws IOException {
+        assertThat(Files.readString(neighbors).lines())
                 .filteredOn(line -> line.startsWith(dialect.vip() + " ") && line.contains("lladdr"))
                 .isNotEmpty()
                 .allSatisfy(line -> assertThat(line).contains("lladdr " + dialect.mac()));
@@ -142,9 +142,9 @@ class VirtualMacInteropTest extends TwoEngines {
         await().until(() -> holds(12, dialect));
         Engines.apply(one, List.of(dialect.ours().apply(spec().priority(100)).build()))
                 .join();
-        await().until(() -> status(one).advertsReceived() > 2);
+        await().until(() -> status(one).advertisementsReceived() > 2);
         assertThat(status(one).state()).isEqualTo(VrrpState.BACKUP);
-        Path neighbours = monitorNeighbours();
+        Path neighbors = monitorNeighbors();
         ping(dialect);
 
         net.cut(12, true);
@@ -158,7 +158,7 @@ class VirtualMacInteropTest extends TwoEngines {
         awaitState(one, VrrpState.MASTER);
         ping(dialect);
         await().until(() -> net.whereIs(dialect.mac()) == 11);
-        assertNeverAnother(neighbours, dialect);
+        assertNeverAnother(neighbors, dialect);
         assertThat(status(one).rejected()).isEmpty();
         assertThat(first.troubles).isEmpty();
         assertThat(first.conflicts).isEmpty();
@@ -172,10 +172,10 @@ class VirtualMacInteropTest extends TwoEngines {
         awaitState(one, VrrpState.MASTER);
         startKeepalived(dialect, 100);
         await().until(() -> Files.readString(folder.resolve("keepalived.log")).contains("Entering BACKUP STATE"));
-        // A keepalived that did not hear our adverts would take the role by then.
+        // A keepalived that did not hear our advertisements would take the role by then.
         await().pollDelay(dialect.masterDown()).until(() -> true);
         assertThat(Files.readString(folder.resolve("keepalived.log"))).doesNotContain("MASTER STATE");
-        Path neighbours = monitorNeighbours();
+        Path neighbors = monitorNeighbors();
         ping(dialect);
 
         Engines.apply(one, List.of()).join();
@@ -189,7 +189,7 @@ class VirtualMacInteropTest extends TwoEngines {
         await().until(() -> !holds(12, dialect));
         ping(dialect);
         await().until(() -> net.whereIs(dialect.mac()) == 11);
-        assertNeverAnother(neighbours, dialect);
+        assertNeverAnother(neighbors, dialect);
         assertThat(status(one).rejected()).isEmpty();
     }
 }

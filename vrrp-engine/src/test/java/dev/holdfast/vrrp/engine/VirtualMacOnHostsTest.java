@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.VirtualMac;
-import dev.holdfast.vrrp.engine.status.HandOverResult;
+import dev.holdfast.vrrp.engine.status.HandoverResult;
 import dev.holdfast.vrrp.fsm.VirtualRouter;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import java.io.IOException;
@@ -24,7 +24,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** The virtual MAC as the other hosts see it; host 13 is a neighbour that speaks no VRRP. */
+/** The virtual MAC as the other hosts see it; host 13 is a neighbor that speaks no VRRP. */
 @Timeout(180)
 @Execution(ExecutionMode.CONCURRENT)
 class VirtualMacOnHostsTest extends TwoEngines {
@@ -80,8 +80,8 @@ class VirtualMacOnHostsTest extends TwoEngines {
         await().ignoreExceptions().untilAsserted(() -> net.on(from, "ping -c 1 -W 1 " + address));
     }
 
-    private Process monitorNeighbours() throws IOException {
-        Path output = folder.resolve("neighbours");
+    private Process monitorNeighbors() throws IOException {
+        Path output = folder.resolve("neighbors");
         Process monitor = net.start(13, output, "ip", "monitor", "neigh");
         await("the monitor to listen").until(() -> {
             net.on(13, "ip neigh replace 10.77.0.250 lladdr 02:00:00:00:00:01 dev eth0");
@@ -93,12 +93,12 @@ class VirtualMacOnHostsTest extends TwoEngines {
 
     @ParameterizedTest
     @MethodSource("dialects")
-    void neighboursKeepVirtualMacAcrossFailover(Dialect dialect) throws IOException {
+    void neighborsKeepVirtualMacAcrossFailover(Dialect dialect) throws IOException {
         Engines.apply(one, List.of(dialect.of(150))).join();
         awaitState(one, VrrpState.MASTER);
         Engines.apply(two, List.of(dialect.of(100))).join();
         awaitState(two, VrrpState.BACKUP);
-        Process monitor = monitorNeighbours();
+        Process monitor = monitorNeighbors();
         ping(13, dialect.vip());
         assertThat(net.on(13, "ip neigh show to " + dialect.vip())).contains("lladdr " + dialect.mac());
         assertThat(holds(11, dialect.link(), dialect.vip())).isTrue();
@@ -115,7 +115,7 @@ class VirtualMacOnHostsTest extends TwoEngines {
         awaitState(two, VrrpState.BACKUP);
         await().until(() -> net.whereIs(dialect.mac()) == 11);
         ping(13, dialect.vip());
-        // Hosts that ask their neighbours anew, with the virtual address as the sender of what they send.
+        // Hosts that ask their neighbors anew, with the virtual address as the sender of what they send.
         net.on(11, "ip neigh flush dev eth0");
         net.on(
                 11,
@@ -123,7 +123,7 @@ class VirtualMacOnHostsTest extends TwoEngines {
                         + (dialect.vip().contains(":") ? "fd00:77::13" : "10.77.0.13"));
         ping(13, dialect.vip().contains(":") ? "fd00:77::11" : "10.77.0.11");
         monitor.destroy();
-        assertThat(Files.readString(folder.resolve("neighbours")).lines())
+        assertThat(Files.readString(folder.resolve("neighbors")).lines())
                 .filteredOn(line -> line.startsWith(dialect.vip() + " ") && line.contains("lladdr"))
                 .isNotEmpty()
                 .allSatisfy(line -> assertThat(line).contains("lladdr " + dialect.mac()));
@@ -137,7 +137,7 @@ class VirtualMacOnHostsTest extends TwoEngines {
 
     @ParameterizedTest
     @MethodSource("dialects")
-    void sendsAdvertsFromVirtualMacAndInterfaceAddress(Dialect dialect) throws IOException {
+    void sendsAdvertisementsFromVirtualMacAndInterfaceAddress(Dialect dialect) throws IOException {
         Engines.apply(two, List.of(dialect.of(100))).join();
         Path seen = folder.resolve("seen");
         Process sniffer = net.start(13, seen, "tcpdump", "-lneti", "eth0", "ether", "src", dialect.mac());
@@ -146,8 +146,8 @@ class VirtualMacOnHostsTest extends TwoEngines {
         Engines.apply(one, List.of(dialect.of(150))).join();
         awaitState(one, VrrpState.MASTER);
         awaitState(two, VrrpState.BACKUP);
-        long heard = status(two).advertsReceived();
-        await().until(() -> status(two).advertsReceived() > heard + 2);
+        long heard = status(two).advertisementsReceived();
+        await().until(() -> status(two).advertisementsReceived() > heard + 2);
         String own = dialect.vip().contains(":") ? "fe80::aff:fe4d:b" : "10.77.0.11";
         await().until(() -> Files.readString(seen)
                 .lines()
@@ -160,7 +160,7 @@ class VirtualMacOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void sendsAdvertsOnBaseInterfaceFromItsMac() throws IOException {
+    void sendsAdvertisementsOnBaseInterfaceFromItsMac() throws IOException {
         Path seen = folder.resolve("seen");
         Process sniffer = net.start(13, seen, "tcpdump", "-lneti", "eth0", "ip", "proto", "112");
         await().until(() -> Files.readString(seen).contains("listening on"));
@@ -300,15 +300,15 @@ class VirtualMacOnHostsTest extends TwoEngines {
     }
 
     @Test
-    void endsHandOverWhenSuccessorAnnouncesSameMac() {
+    void endsHandoverWhenSuccessorAnnouncesSameMac() {
         Engines.apply(one, List.of(spec().v3(TENTH).priority(200).virtualMac().build()))
                 .join();
         awaitState(one, VrrpState.MASTER);
         Engines.apply(two, List.of(spec().v3(TENTH).virtualMac().build())).join();
-        await().until(() -> status(two).advertsReceived() > 0);
+        await().until(() -> status(two).advertisementsReceived() > 0);
         ping(13, VIP);
-        HandOverResult result = one.handOver(Optional.of("VI_1")).join().getFirst();
-        assertThat(result.outcome()).isEqualTo(HandOverResult.Outcome.HANDED_OVER);
+        HandoverResult result = one.handOver(Optional.of("VI_1")).join().getFirst();
+        assertThat(result.outcome()).isEqualTo(HandoverResult.Outcome.HANDED_OVER);
         assertThat(first.enteredAt.get(VrrpState.BACKUP) - second.enteredAt.get(VrrpState.MASTER))
                 .isLessThan(VirtualRouter.ANNOUNCEMENT_TIMEOUT_NANOS);
         ping(13, VIP);

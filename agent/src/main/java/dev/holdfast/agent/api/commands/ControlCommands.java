@@ -106,7 +106,7 @@ public final class ControlCommands {
                 Handler.of(
                         WhatIfRequest.class,
                         request -> whatIf(request.lose(), monitor, config.get(), swarm, peers.peers())));
-        HandoverHandler handover = new HandoverHandler(engine::handOver, peers::announceHandOver);
+        HandoverHandler handover = new HandoverHandler(engine::handOver, peers::announceHandover);
         commands.put("handover", Handler.of(HandoverHandler.Request.class, handover::handle));
         commands.put("set", Handler.of(ClusterSettings.Request.class, request -> {
             settings.set(request);
@@ -128,7 +128,7 @@ public final class ControlCommands {
             return new ControlServer.Empty();
         }));
         commands.put("sign", _ -> {
-            if (config.get().peers().signAdverts() == HoldfastConfig.SignAdverts.NEVER) {
+            if (config.get().peers().signAdvertisements() == HoldfastConfig.SignAdvertisements.NEVER) {
                 throw new ControlException(
                         "signing is disabled, because this host's configuration sets peers.sign-adverts = never");
             }

@@ -3,7 +3,7 @@ package dev.holdfast.agent.api.commands;
 import dev.holdfast.agent.runtime.ControlException;
 import dev.holdfast.agent.runtime.log.LogRateLimiter;
 import dev.holdfast.vrrp.engine.status.EngineException;
-import dev.holdfast.vrrp.engine.status.HandOverResult;
+import dev.holdfast.vrrp.engine.status.HandoverResult;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -26,7 +26,7 @@ public final class HandoverHandler {
     /** The result for one instance, with a description for the user. */
     public record Outcome(String instance, boolean handedOver, String text) {}
 
-    private final Function<Optional<String>, CompletableFuture<List<HandOverResult>>> engine;
+    private final Function<Optional<String>, CompletableFuture<List<HandoverResult>>> engine;
     private final Runnable onHandedOver;
 
     /**
@@ -36,7 +36,7 @@ public final class HandoverHandler {
      * @param onHandedOver called when another host has taken over a VIP
      */
     public HandoverHandler(
-            Function<Optional<String>, CompletableFuture<List<HandOverResult>>> engine, Runnable onHandedOver) {
+            Function<Optional<String>, CompletableFuture<List<HandoverResult>>> engine, Runnable onHandedOver) {
         this.engine = engine;
         this.onHandedOver = onHandedOver;
     }
@@ -52,8 +52,8 @@ public final class HandoverHandler {
                 "{}Starting a handover at the operator's request",
                 instance.map(name -> "(" + name + ") ").orElse(""));
         List<Outcome> outcomes = new ArrayList<>();
-        for (HandOverResult result : handOverAndWait(instance)) {
-            boolean handedOver = result.outcome() == HandOverResult.Outcome.HANDED_OVER;
+        for (HandoverResult result : handOverAndWait(instance)) {
+            boolean handedOver = result.outcome() == HandoverResult.Outcome.HANDED_OVER;
             if (handedOver) {
                 LOG.info(LogRateLimiter.ALWAYS, "({}) {}", result.instance(), describe(result));
             } else {
@@ -70,7 +70,7 @@ public final class HandoverHandler {
         return outcomes;
     }
 
-    private List<HandOverResult> handOverAndWait(Optional<String> instance)
+    private List<HandoverResult> handOverAndWait(Optional<String> instance)
             throws ControlException, InterruptedException {
         try {
             return engine.apply(instance).get();
@@ -82,7 +82,7 @@ public final class HandoverHandler {
         }
     }
 
-    private static String describe(HandOverResult result) {
+    private static String describe(HandoverResult result) {
         String seconds = "%.2f s".formatted(result.took().toNanos() / 1e9);
         return switch (result.outcome()) {
             case HANDED_OVER ->

@@ -68,7 +68,7 @@ public final class HealNow {
     /**
      * What the command did.
      *
-     * @param result the result of the forced recovery; {@link Result#CANCELLED} if Docker was never called
+     * @param result the result of the forced recovery; {@link Result#CANCELED} if Docker was never called
      * @param networkWorks whether the forced recovery succeeded and the overlay networks came up again
      * @param detail Docker's response, or the reason for the cancellation
      */
@@ -78,7 +78,7 @@ public final class HealNow {
             // Without an entry in the action history, no forced recovery was started, and the plan says why.
             if (outcome.entry().isEmpty()) {
                 return new Outcome(
-                        Result.CANCELLED,
+                        Result.CANCELED,
                         /* networkWorks= */ false,
                         outcome.plan().explanation());
             }

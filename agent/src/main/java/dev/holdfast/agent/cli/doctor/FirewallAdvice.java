@@ -129,8 +129,9 @@ final class FirewallAdvice {
 
     /** Returns commands that open all ports that the configuration needs, one line for each kind of firewall. */
     static List<String> commandsToOpenAllPorts(HoldfastConfig config) {
-        List<RequiredTraffic> required = new ArrayList<>(
-                config.vrrp().specs().stream().map(RequiredTraffic::ofAdverts).toList());
+        List<RequiredTraffic> required = new ArrayList<>(config.vrrp().specs().stream()
+                .map(RequiredTraffic::ofAdvertisements)
+                .toList());
         required.addAll(RequiredTraffic.ofAgents(config, address -> !address.isLoopbackAddress()));
         if (config.swarm().enabled()) {
             required.addAll(RequiredTraffic.ofSwarm(ClusterFacts.DEFAULT_OVERLAY_PORT));

@@ -20,7 +20,7 @@ import java.util.stream.Collectors;
 final class InterfaceCheck {
     private static final int IPV6_HOST_PREFIX_LENGTH = 128;
     /** The suggested number of missed advertisements after which a BACKUP on Wi-Fi takes over. */
-    private static final int WIFI_DOWN_TIMER_ADVERTS = 8;
+    private static final int WIFI_DOWN_TIMER_ADVERTISEMENTS = 8;
 
     private InterfaceCheck() {}
 
@@ -209,14 +209,14 @@ final class InterfaceCheck {
                     fix.editCommand("remove the virtual MAC address from " + spec.name())));
         }
         if (spec.transport() instanceof Transport.Multicast
-                && spec.downTimerAdverts() <= RouterSettings.DEFAULT_DOWN_TIMER_ADVERTS) {
+                && spec.downTimerAdvertisements() <= RouterSettings.DEFAULT_DOWN_TIMER_ADVERTISEMENTS) {
             return List.of(new Finding(
                     FindingCode.WIFI_SETTINGS,
                     spec.interfaceName(),
                     spec.interfaceName() + " is a Wi-Fi interface, where multicast packets are often lost",
                     "Lost advertisements can cause unnecessary failovers. Use"
                             + " unicast, or tolerate more missed advertisements.",
-                    fix.setKeyCommand(spec.name(), "down-timer-adverts", WIFI_DOWN_TIMER_ADVERTS)));
+                    fix.setKeyCommand(spec.name(), "down-timer-adverts", WIFI_DOWN_TIMER_ADVERTISEMENTS)));
         }
         return List.of();
     }

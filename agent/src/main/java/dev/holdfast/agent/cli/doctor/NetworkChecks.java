@@ -2,8 +2,8 @@ package dev.holdfast.agent.cli.doctor;
 
 import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.config.loader.ConfigHostChecks.Host;
-import dev.holdfast.vrrp.engine.advert.NetworkScan;
-import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
+import dev.holdfast.vrrp.engine.advertisement.NetworkScan;
+import dev.holdfast.vrrp.engine.advertisement.ObservedAdvertisement;
 import dev.holdfast.vrrp.engine.host.InterfaceInfo;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.Transport;
@@ -65,7 +65,7 @@ record NetworkChecks(
             }
         }
         for (var segment : groupMulticastInstances(specs, interfaces).entrySet()) {
-            checkAdverts(segment.getKey(), segment.getValue());
+            checkAdvertisements(segment.getKey(), segment.getValue());
         }
     }
 
@@ -120,7 +120,7 @@ record NetworkChecks(
     private record Segment(int ifindex, IpFamily family) {}
 
     /** Listens for the advertisements on a segment, long enough for its slowest instance, and reports conflicts. */
-    private void checkAdverts(Segment segment, List<InstanceSpec> specs) throws InterruptedException {
+    private void checkAdvertisements(Segment segment, List<InstanceSpec> specs) throws InterruptedException {
         Set<IpAddress> groups = new HashSet<>();
 
         for (InstanceSpec spec : specs) {
@@ -132,16 +132,17 @@ record NetworkChecks(
         progress.accept("VRRP advertisements on " + specs.getFirst().interfaceName() + " for "
                 + Math.max(1, listenTime.toSeconds()) + " s");
         try {
-            Set<ObservedAdvert> adverts = NetworkScan.overhear(segment.ifindex(), segment.family(), groups, listenTime);
-            specs.forEach(spec -> results.addCheck(OtherRoutersCheck.checkAdverts(spec, adverts, fix)));
+            Set<ObservedAdvertisement> advertisements =
+                    NetworkScan.overhear(segment.ifindex(), segment.family(), groups, listenTime);
+            specs.forEach(spec -> results.addCheck(OtherRoutersCheck.checkAdvertisements(spec, advertisements, fix)));
         } catch (EngineException e) {
             results.skip("VRRP advertisements on " + specs.getFirst().interfaceName() + " (" + e.getMessage() + ")");
         }
     }
 
     private static Duration listenTimeFor(List<InstanceSpec> specs) {
-        Duration longestInterval =
-                Collections.max(specs.stream().map(InstanceSpec::advertInterval).toList());
+        Duration longestInterval = Collections.max(
+                specs.stream().map(InstanceSpec::advertisementInterval).toList());
         Duration needed = longestInterval.multipliedBy(LISTEN_INTERVALS);
         return needed.compareTo(MAX_LISTEN_TIME) > 0 ? MAX_LISTEN_TIME : needed;
     }

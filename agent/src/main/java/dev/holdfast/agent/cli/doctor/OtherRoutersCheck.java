@@ -3,7 +3,7 @@ package dev.holdfast.agent.cli.doctor;
 import dev.holdfast.swarm.core.finding.Advice;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
-import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
+import dev.holdfast.vrrp.engine.advertisement.ObservedAdvertisement;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.RouterId;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
@@ -23,7 +23,8 @@ final class OtherRoutersCheck {
     private OtherRoutersCheck() {}
 
     /** Reports routers that use the instance's ID for other VIPs, and more than one MASTER of the instance. */
-    static List<Finding> checkAdverts(InstanceSpec spec, Collection<ObservedAdvert> adverts, ConfigFix fix) {
+    static List<Finding> checkAdvertisements(
+            InstanceSpec spec, Collection<ObservedAdvertisement> advertisements, ConfigFix fix) {
         int id = spec.virtualRouterId();
         Set<IpAddress> ownAddresses =
                 spec.addresses().stream().map(VipAddress::address).collect(Collectors.toUnmodifiableSet());
@@ -31,20 +32,20 @@ final class OtherRoutersCheck {
         Set<IpAddress> foreignRouters = new TreeSet<>();
         Set<IpAddress> foreignAddresses = new TreeSet<>();
         Set<IpAddress> masters = new TreeSet<>();
-        for (ObservedAdvert advert : adverts) {
-            if (advert.virtualRouterId() != id || advert.source().family() != spec.family()) {
+        for (ObservedAdvertisement advertisement : advertisements) {
+            if (advertisement.virtualRouterId() != id || advertisement.source().family() != spec.family()) {
                 continue;
             }
             // An empty address list matches any other, because cloud setups move the VIP with a hook instead.
             boolean sharesAddresses = ownAddresses.isEmpty()
-                    || advert.addresses().isEmpty()
-                    || advert.addresses().stream().anyMatch(ownAddresses::contains);
+                    || advertisement.addresses().isEmpty()
+                    || advertisement.addresses().stream().anyMatch(ownAddresses::contains);
             if (!sharesAddresses) {
-                foreignRouters.add(advert.source());
-                foreignAddresses.addAll(advert.addresses());
-            } else if (advert.priority() > 0) {
+                foreignRouters.add(advertisement.source());
+                foreignAddresses.addAll(advertisement.addresses());
+            } else if (advertisement.priority() > 0) {
                 // Priority 0 is excluded because it marks a MASTER that is resigning.
-                masters.add(advert.source());
+                masters.add(advertisement.source());
             }
         }
         if (!foreignRouters.isEmpty()) {
@@ -54,7 +55,7 @@ final class OtherRoutersCheck {
                     "Another router uses the same virtual router ID as " + spec.name(),
                     joined(foreignRouters) + " advertises ID " + id + " on " + spec.interfaceName() + " for "
                             + joined(foreignAddresses) + ".",
-                    fix.setKeyCommand(spec.name(), "virtual-router-id", nextFreeId(adverts, id))
+                    fix.setKeyCommand(spec.name(), "virtual-router-id", nextFreeId(advertisements, id))
                             + "   # on all hosts; stop the BACKUPs first and start"
                             + " them last, so that only one host owns the VIP"));
         }
@@ -74,9 +75,10 @@ final class OtherRoutersCheck {
     }
 
     /** Returns the first unused virtual router ID after {@code taken}, wrapping around. */
-    private static int nextFreeId(Collection<ObservedAdvert> adverts, int taken) {
-        Set<Integer> used =
-                adverts.stream().map(ObservedAdvert::virtualRouterId).collect(Collectors.toSet());
+    private static int nextFreeId(Collection<ObservedAdvertisement> advertisements, int taken) {
+        Set<Integer> used = advertisements.stream()
+                .map(ObservedAdvertisement::virtualRouterId)
+                .collect(Collectors.toSet());
         return RouterId.firstUnused(taken + 1, used).orElse(taken);
     }
 

@@ -2,7 +2,7 @@ package dev.holdfast.agent.cli.init;
 
 import dev.holdfast.agent.runtime.text.JsonCodec;
 import dev.holdfast.config.text.Durations;
-import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
+import dev.holdfast.vrrp.engine.advertisement.ObservedAdvertisement;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.net.IpFamily;
@@ -32,7 +32,7 @@ public record InitConfigFile(
         String interfaceName,
         boolean wireless,
         int virtualRouterId,
-        ObservedAdvert.Settings settings,
+        ObservedAdvertisement.Settings settings,
         Map<String, Integer> priorities,
         List<IpAddress> peers,
         boolean unicast,
@@ -113,7 +113,7 @@ public record InitConfigFile(
         if (settings.version() == 3 && addresses.getFirst().address().family() == IpFamily.IPV4) {
             lines.add("version = 3");
         }
-        if (!settings.interval().equals(ObservedAdvert.Settings.USUAL.interval())) {
+        if (!settings.interval().equals(ObservedAdvertisement.Settings.USUAL.interval())) {
             lines.add("advert-interval = " + Durations.format(settings.interval()));
         }
         // A JSON string is valid HOCON.

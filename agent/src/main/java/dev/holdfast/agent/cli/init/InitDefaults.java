@@ -1,7 +1,7 @@
 package dev.holdfast.agent.cli.init;
 
 import dev.holdfast.agent.cluster.survey.HostSurvey;
-import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
+import dev.holdfast.vrrp.engine.advertisement.ObservedAdvertisement;
 import dev.holdfast.vrrp.engine.host.InterfaceInfo;
 import dev.holdfast.vrrp.engine.spec.RouterId;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
@@ -103,7 +103,7 @@ public final class InitDefaults {
      * all, or they would disappear when it takes over.
      */
     public static List<VipAddress> allVirtualAddresses(
-            VipAddress vip, Optional<ObservedAdvert> master, HostSurvey host) {
+            VipAddress vip, Optional<ObservedAdvertisement> master, HostSurvey host) {
         Stream<VipAddress> others = master.stream()
                 .flatMap(router -> router.addresses().stream())
                 .filter(address -> !address.equals(vip.address()))
@@ -116,7 +116,7 @@ public final class InitDefaults {
      * Returns a priority below that of an existing MASTER. BACKUP routers send no advertisements, so their priorities
      * are unknown. Subtracting the last digit of this host's address makes a collision less likely.
      */
-    public static int priorityBelow(ObservedAdvert master, InterfaceInfo nic) {
+    public static int priorityBelow(ObservedAdvertisement master, InterfaceInfo nic) {
         int lastDigit = nic.addresses().stream()
                 .map(VipAddress::address)
                 .filter(own -> own.family() == master.source().family())
@@ -143,9 +143,10 @@ public final class InitDefaults {
     }
 
     /** Returns the first virtual router ID from 51 on, wrapping around, that none of the advertisements uses. */
-    public static int findUnusedRouterId(Collection<ObservedAdvert> adverts) {
-        Set<Integer> used =
-                adverts.stream().map(ObservedAdvert::virtualRouterId).collect(Collectors.toSet());
+    public static int findUnusedRouterId(Collection<ObservedAdvertisement> advertisements) {
+        Set<Integer> used = advertisements.stream()
+                .map(ObservedAdvertisement::virtualRouterId)
+                .collect(Collectors.toSet());
         return RouterId.firstUnused(DEFAULT_VRID, used).orElse(DEFAULT_VRID);
     }
 

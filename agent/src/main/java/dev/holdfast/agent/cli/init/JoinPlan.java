@@ -1,6 +1,6 @@
 package dev.holdfast.agent.cli.init;
 
-import dev.holdfast.agent.cluster.peers.ClusterAdverts;
+import dev.holdfast.agent.cluster.peers.ClusterAdvertisements;
 import dev.holdfast.agent.cluster.survey.HostSurvey;
 import dev.holdfast.agent.cluster.survey.InitRefusedException;
 import dev.holdfast.agent.cluster.survey.InitRefusedException.InitRefusal;
@@ -86,7 +86,7 @@ public record JoinPlan(MemberList members, List<String> reachableMembers, HostSu
             int chosenPriority = priority.or(() -> shared.priorityOf(spec.name(), name))
                     .orElseGet(() -> choosePriority(name, reserved));
             adapted = adapted.withInstance(
-                    spec.name(), chosenInterface, chosenPriority, ClusterAdverts.transport(spec, name, members));
+                    spec.name(), chosenInterface, chosenPriority, ClusterAdvertisements.transport(spec, name, members));
         }
         return adapted;
     }
@@ -162,7 +162,8 @@ public record JoinPlan(MemberList members, List<String> reachableMembers, HostSu
 
     private static boolean isSameRouter(InstanceSpec local, InstanceSpec remote) {
         boolean sharesAddress = !Collections.disjoint(
-                ClusterAdverts.virtualAddresses(List.of(local)), ClusterAdverts.virtualAddresses(List.of(remote)));
+                ClusterAdvertisements.virtualAddresses(List.of(local)),
+                ClusterAdvertisements.virtualAddresses(List.of(remote)));
         return sharesAddress
                 && local.virtualRouterId() == remote.virtualRouterId()
                 && local.transport().getClass() == remote.transport().getClass();

@@ -19,7 +19,9 @@ import java.util.stream.Collectors;
  */
 public record ClusterIdentity(List<ClusterSecret> secrets, Set<InetAddress> vips, Set<InetAddress> seeds) {
     public static ClusterIdentity of(HoldfastConfig config) {
-        return of(config.peers(), ClusterAdverts.virtualAddresses(config.vrrp().specs()));
+        return of(
+                config.peers(),
+                ClusterAdvertisements.virtualAddresses(config.vrrp().specs()));
     }
 
     static ClusterIdentity of(PeersConfig peers, Set<InetAddress> vips) {

@@ -40,7 +40,7 @@ record MemberListUpkeep(Membership membership, PeerReports reports, LocalMember 
         boolean onlyOthersSign =
                 list.signing() == MemberList.Signing.OFF && !host.signers().isEmpty();
         MemberList corrected = onlyOthersSign ? list.advanceSigningTo(MemberList.Signing.STARTED) : list;
-        return ClusterAdverts.signingStage(settings.config(), corrected);
+        return ClusterAdvertisements.signingStage(settings.config(), corrected);
     }
 
     private void dropReportsOfRemovedMembers(MemberList list) {

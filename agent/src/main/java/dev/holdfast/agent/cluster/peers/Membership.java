@@ -243,7 +243,7 @@ public final class Membership {
 
     /** Returns a hash that identifies a token without revealing it. */
     private static String idOf(ClusterSecret secret) {
-        return StateDirectory.checksum(HexFormat.of().formatHex(secret.advertKey()));
+        return StateDirectory.checksum(HexFormat.of().formatHex(secret.advertisementKey()));
     }
 
     /** Updates this host's entry, and advances advertisement signing to the next stage if all members are ready. */

@@ -91,7 +91,7 @@ final class PeerInbox {
                 yield ACKNOWLEDGED;
             }
             case PeerRequest.HandedOver _ -> {
-                reports.recordHandOver(from);
+                reports.recordHandover(from);
                 yield ACKNOWLEDGED;
             }
             case PeerRequest.BackInService _ -> {

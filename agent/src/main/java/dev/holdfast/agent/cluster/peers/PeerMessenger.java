@@ -300,7 +300,7 @@ public final class PeerMessenger implements Peers, AutoCloseable {
         PeerAddresses addresses = discovery.addresses();
         Map<String, Long> refusalsByLabel = refusalCounts.snapshot().entrySet().stream()
                 .collect(Collectors.toMap(entry -> entry.getKey().label(), Map.Entry::getValue));
-        boolean signingPending = current.config().signAdverts() == HoldfastConfig.SignAdverts.AUTO
+        boolean signingPending = current.config().signAdvertisements() == HoldfastConfig.SignAdvertisements.AUTO
                 && membership.list().signing() != MemberList.Signing.REQUIRED;
         List<PeerState> states = openChannel == null ? List.of() : openChannel.peers();
         Map<String, List<String>> duplicateNames = new HashMap<>();
@@ -338,11 +338,11 @@ public final class PeerMessenger implements Peers, AutoCloseable {
      * Notifies the other agents that this host has handed over its VIPs on purpose, so that they treat an outage as
      * planned. Blocks for up to {@link #ANNOUNCE_TIMEOUT}.
      */
-    public void announceHandOver() {
+    public void announceHandover() {
         announce(new PeerRequest.HandedOver());
     }
 
-    /** Notifies the other agents that the planned outage of {@link #announceHandOver} is over. */
+    /** Notifies the other agents that the planned outage of {@link #announceHandover} is over. */
     public void announceBackInService() {
         announce(new PeerRequest.BackInService());
     }

@@ -58,9 +58,9 @@ final class PeerReports {
     }
 
     /** Records that an agent has handed over its VIPs at an operator's request. */
-    synchronized void recordHandOver(String agent) {
+    synchronized void recordHandover(String agent) {
         hosts.computeIfPresent(
-                agent, (_, host) -> host.withHandOver(HealClock.system().timestamp()));
+                agent, (_, host) -> host.withHandover(HealClock.system().timestamp()));
     }
 
     synchronized boolean hasReportWithin(String agent, Duration maxAge) {
@@ -78,6 +78,6 @@ final class PeerReports {
 
     /** Records that an agent's maintenance is over, so that a later outage no longer counts as planned. */
     synchronized void recordBackInService(String agent) {
-        hosts.computeIfPresent(agent, (_, host) -> host.withoutHandOver());
+        hosts.computeIfPresent(agent, (_, host) -> host.withoutHandover());
     }
 }

@@ -25,11 +25,11 @@ import dev.holdfast.swarm.host.HealClock;
 import dev.holdfast.swarm.host.LocalAddresses;
 import dev.holdfast.swarm.probe.HalfOpenSocket;
 import dev.holdfast.swarm.sense.Sensors;
-import dev.holdfast.vrrp.engine.advert.NetworkScan;
-import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
+import dev.holdfast.vrrp.engine.advertisement.NetworkScan;
+import dev.holdfast.vrrp.engine.advertisement.ObservedAdvertisement;
 import dev.holdfast.vrrp.engine.ffi.SystemCallException;
 import dev.holdfast.vrrp.engine.host.InterfaceInfo;
-import dev.holdfast.vrrp.engine.neighbours.ArpPing;
+import dev.holdfast.vrrp.engine.neighbors.ArpPing;
 import dev.holdfast.vrrp.engine.spec.Transport;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.engine.status.EngineException;
@@ -203,15 +203,15 @@ public record HostSurvey(
                     "Holdfast already manages " + vip
                             + " on another host. To add this host to that cluster, run: sudo holdfast join " + vip);
         }
-        Set<ObservedAdvert> adverts = listenForAdverts(nic, vip.family(), LISTEN_TIME);
+        Set<ObservedAdvertisement> advertisements = listenForAdvertisements(nic, vip.family(), LISTEN_TIME);
         boolean isAdvertised =
-                adverts.stream().anyMatch(router -> router.addresses().contains(vip));
+                advertisements.stream().anyMatch(router -> router.addresses().contains(vip));
         if (isAdvertised || !respondsToPing(vip, nic)) {
-            return new VipScan(VipScan.LocalHolder.NOTHING, adverts, /* respondsToPing= */ false);
+            return new VipScan(VipScan.LocalHolder.NOTHING, advertisements, /* respondsToPing= */ false);
         }
         // The address is in use, but no advertisement for it has arrived yet.
-        Set<ObservedAdvert> laterAdverts = listenForAdverts(nic, vip.family(), EXTRA_LISTEN_TIME);
-        return new VipScan(VipScan.LocalHolder.NOTHING, laterAdverts, /* respondsToPing= */ true);
+        Set<ObservedAdvertisement> laterAdvertisements = listenForAdvertisements(nic, vip.family(), EXTRA_LISTEN_TIME);
+        return new VipScan(VipScan.LocalHolder.NOTHING, laterAdvertisements, /* respondsToPing= */ true);
     }
 
     /** Returns whether the agents' peer port is open at the address, which indicates an agent that has a token. */
@@ -236,8 +236,8 @@ public record HostSurvey(
         return keepalived ? VipScan.LocalHolder.KEEPALIVED : VipScan.LocalHolder.HOST;
     }
 
-    private static Set<ObservedAdvert> listenForAdverts(InterfaceInfo nic, IpFamily family, Duration duration)
-            throws InitRefusedException, InterruptedException {
+    private static Set<ObservedAdvertisement> listenForAdvertisements(
+            InterfaceInfo nic, IpFamily family, Duration duration) throws InitRefusedException, InterruptedException {
         Transport.Multicast defaultMulticast = new Transport.Multicast(Optional.empty());
         try {
             return NetworkScan.overhear(nic.index(), family, Set.of(defaultMulticast.group(family)), duration);

@@ -46,9 +46,9 @@ public final class InitRefusedException extends Exception {
         /** Several routers advertise the VIP with different virtual router IDs or settings. */
         SEVERAL_ROUTERS,
         /** The existing advertisements are signed, or use authentication that cannot be copied from them. */
-        ADVERTS_SIGNED,
+        ADVERTISEMENTS_SIGNED,
         /** The existing advertisements also list this host's own IP address or its gateway as a VIP. */
-        ADVERTS_SUSPECT,
+        ADVERTISEMENTS_SUSPECT,
         /** The VIP is already advertised with a different virtual router ID than the requested one. */
         OTHER_ID,
         /** Another router already uses the virtual router ID that the container would use. */

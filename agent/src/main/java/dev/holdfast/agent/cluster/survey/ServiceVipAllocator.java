@@ -7,7 +7,7 @@ import dev.holdfast.config.InstanceConfig;
 import dev.holdfast.swarm.core.peer.AllowedAddress;
 import dev.holdfast.swarm.core.peer.MemberList;
 import dev.holdfast.swarm.host.DefaultGateway;
-import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
+import dev.holdfast.vrrp.engine.advertisement.ObservedAdvertisement;
 import dev.holdfast.vrrp.engine.host.InterfaceInfo;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.RouterId;
@@ -64,7 +64,7 @@ public final class ServiceVipAllocator {
             throw inUse(address);
         }
         Set<Integer> usedIds = new HashSet<>();
-        probeNetwork(address, survey, nic).forEach(advert -> usedIds.add(advert.virtualRouterId()));
+        probeNetwork(address, survey, nic).forEach(advertisement -> usedIds.add(advertisement.virtualRouterId()));
         config.vrrp().specs().forEach(spec -> usedIds.add(spec.virtualRouterId()));
         list.allowedAddresses().forEach(entry -> usedIds.add(entry.routerId()));
         // Start at the address's last byte, so that concurrent allocations on two hosts choose different IDs.
@@ -104,7 +104,7 @@ public final class ServiceVipAllocator {
     /**
      * Probes the network and returns the advertisements of other routers. Fails if any host already uses the address.
      */
-    private static Set<ObservedAdvert> probeNetwork(IpAddress address, HostSurvey survey, InterfaceInfo nic)
+    private static Set<ObservedAdvertisement> probeNetwork(IpAddress address, HostSurvey survey, InterfaceInfo nic)
             throws ControlException, InterruptedException {
         VipScan result;
         try {
@@ -116,11 +116,11 @@ public final class ServiceVipAllocator {
         }
         if (result.localHolder() != VipScan.LocalHolder.NOTHING
                 || result.respondsToPing()
-                || result.adverts().stream()
-                        .anyMatch(advert -> advert.addresses().contains(address))) {
+                || result.advertisements().stream()
+                        .anyMatch(advertisement -> advertisement.addresses().contains(address))) {
             throw inUse(address);
         }
-        return result.adverts();
+        return result.advertisements();
     }
 
     private static ControlException inUse(IpAddress address) {

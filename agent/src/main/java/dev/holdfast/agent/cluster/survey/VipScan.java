@@ -3,7 +3,7 @@ package dev.holdfast.agent.cluster.survey;
 import dev.holdfast.agent.cluster.survey.InitRefusedException.InitRefusal;
 import dev.holdfast.agent.runtime.DefaultPaths;
 import dev.holdfast.swarm.docker.OwnContainer;
-import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
+import dev.holdfast.vrrp.engine.advertisement.ObservedAdvertisement;
 import dev.holdfast.vrrp.net.IpAddress;
 import java.nio.file.Files;
 import java.util.Comparator;
@@ -16,10 +16,10 @@ import java.util.Set;
  * whether the address is free, belongs to a VRRP router that this host can join, or must be refused.
  *
  * @param localHolder what owns the VIP on this host
- * @param adverts all VRRP advertisements received during the scan, including those for other addresses
+ * @param advertisements all VRRP advertisements received during the scan, including those for other addresses
  * @param respondsToPing whether another host replied to a ping or ARP request for the address
  */
-public record VipScan(LocalHolder localHolder, Set<ObservedAdvert> adverts, boolean respondsToPing) {
+public record VipScan(LocalHolder localHolder, Set<ObservedAdvertisement> advertisements, boolean respondsToPing) {
     /** What owns the VIP on this host. */
     public enum LocalHolder {
         /** The address is not assigned to this host. */
@@ -33,7 +33,7 @@ public record VipScan(LocalHolder localHolder, Set<ObservedAdvert> adverts, bool
     }
 
     public VipScan {
-        adverts = Set.copyOf(adverts);
+        advertisements = Set.copyOf(advertisements);
     }
 
     /**
@@ -43,19 +43,19 @@ public record VipScan(LocalHolder localHolder, Set<ObservedAdvert> adverts, bool
      * @param unicast whether unicast was requested
      * @throws InitRefusedException if this host can't join safely
      */
-    public Optional<ObservedAdvert> findMasterToJoin(IpAddress vip, Optional<Integer> requestedId, boolean unicast)
-            throws InitRefusedException {
+    public Optional<ObservedAdvertisement> findMasterToJoin(
+            IpAddress vip, Optional<Integer> requestedId, boolean unicast) throws InitRefusedException {
         requireNoLocalHolder(vip);
-        List<ObservedAdvert> advertsForVip = adverts.stream()
-                .filter(advert -> advert.addresses().contains(vip))
-                .sorted(Comparator.comparingInt(ObservedAdvert::priority).reversed())
+        List<ObservedAdvertisement> advertisementsForVip = advertisements.stream()
+                .filter(advertisement -> advertisement.addresses().contains(vip))
+                .sorted(Comparator.comparingInt(ObservedAdvertisement::priority).reversed())
                 .toList();
-        if (advertsForVip.isEmpty()) {
+        if (advertisementsForVip.isEmpty()) {
             requireUnused(vip);
             return Optional.empty();
         }
-        ObservedAdvert master = advertsForVip.getFirst();
-        requireJoinable(master, advertsForVip, vip, requestedId, unicast);
+        ObservedAdvertisement master = advertisementsForVip.getFirst();
+        requireJoinable(master, advertisementsForVip, vip, requestedId, unicast);
         return Optional.of(master);
     }
 
@@ -106,14 +106,14 @@ public record VipScan(LocalHolder localHolder, Set<ObservedAdvert> adverts, bool
 
     /** Rejects any mismatch that would make routers ignore each other's advertisements and both become MASTER. */
     private static void requireJoinable(
-            ObservedAdvert master,
-            List<ObservedAdvert> advertsForVip,
+            ObservedAdvertisement master,
+            List<ObservedAdvertisement> advertisementsForVip,
             IpAddress vip,
             Optional<Integer> requestedId,
             boolean unicast)
             throws InitRefusedException {
         String messagePrefix = master.source() + " currently owns " + vip + " ";
-        for (ObservedAdvert other : advertsForVip) {
+        for (ObservedAdvertisement other : advertisementsForVip) {
             if (other.virtualRouterId() != master.virtualRouterId()
                     || !other.settings().equals(master.settings())) {
                 throw new InitRefusedException(
@@ -126,7 +126,7 @@ public record VipScan(LocalHolder localHolder, Set<ObservedAdvert> adverts, bool
         // Empty means that the authentication cannot be copied from the advertisement, not that there is none.
         if (master.settings().authentication().isEmpty()) {
             throw new InitRefusedException(
-                    InitRefusal.ADVERTS_SIGNED,
+                    InitRefusal.ADVERTISEMENTS_SIGNED,
                     messagePrefix + "and signs its advertisements. If that host runs Holdfast, run: sudo holdfast join "
                             + vip + ". Otherwise copy its configuration and its keys to this host");
         }
@@ -149,7 +149,7 @@ public record VipScan(LocalHolder localHolder, Set<ObservedAdvert> adverts, bool
      * Rejects an advertisement that also lists this host's own address or its gateway. Advertisements can be forged,
      * and managing such an address as a VIP would disconnect this host.
      */
-    public static void requireSafeAddresses(ObservedAdvert master, IpAddress vip, HostSurvey host)
+    public static void requireSafeAddresses(ObservedAdvertisement master, IpAddress vip, HostSurvey host)
             throws InitRefusedException {
         for (IpAddress address : master.addresses()) {
             boolean isGateway = host.defaultRoute()
@@ -157,7 +157,7 @@ public record VipScan(LocalHolder localHolder, Set<ObservedAdvert> adverts, bool
                     .isPresent();
             if (!address.equals(vip) && (isGateway || host.hasAnyAddress(Set.of(address)))) {
                 throw new InitRefusedException(
-                        InitRefusal.ADVERTS_SUSPECT,
+                        InitRefusal.ADVERTISEMENTS_SUSPECT,
                         master.source() + " advertises " + vip + " together with " + address + ", which is this host's "
                                 + (isGateway ? "gateway" : "own address")
                                 + "; if that is intended, copy its configuration to this host");

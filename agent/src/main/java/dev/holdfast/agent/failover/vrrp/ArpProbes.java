@@ -3,7 +3,7 @@ package dev.holdfast.agent.failover.vrrp;
 import dev.holdfast.swarm.host.DefaultGateway;
 import dev.holdfast.swarm.host.LocalAddresses;
 import dev.holdfast.vrrp.engine.ffi.SystemCallException;
-import dev.holdfast.vrrp.engine.neighbours.ArpPing;
+import dev.holdfast.vrrp.engine.neighbors.ArpPing;
 import dev.holdfast.vrrp.net.IpAddress;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;

@@ -26,12 +26,12 @@ public final class ServiceRouters {
      * When a container crashes, its host resigns as MASTER, and a BACKUP takes over after a fraction of this
      * interval (VRRP's skew time). So a short interval speeds up that failover.
      */
-    private static final Duration ADVERT_INTERVAL = Duration.ofMillis(200);
+    private static final Duration ADVERTISEMENT_INTERVAL = Duration.ofMillis(200);
     /**
      * Gives an unresponsive MASTER the same three seconds as VRRP's defaults, so that a short pause causes no
      * failover.
      */
-    private static final int MISSED_ADVERTS = 15;
+    private static final int MISSED_ADVERTISEMENTS = 15;
     /**
      * The kernel removes an address that the MASTER has not renewed for this long. This is the failover timeout rounded
      * up, so that a hung MASTER loses the VIP at about the time when another host takes it. With the slower timing of a
@@ -94,13 +94,13 @@ public final class ServiceRouters {
 
     private static InstanceSpec createRouter(InstanceSpec template, IpAddress address, int id) {
         // A template with a raised down timer indicates a lossy link, such as Wi-Fi, which needs slower timing.
-        boolean lossy = template.downTimerAdverts() > RouterSettings.DEFAULT_DOWN_TIMER_ADVERTS;
+        boolean lossy = template.downTimerAdvertisements() > RouterSettings.DEFAULT_DOWN_TIMER_ADVERTISEMENTS;
         return InstanceSpec.builder(NAME_PREFIX + address, template.interfaceName(), id)
                 .version(VrrpVersion.V3)
                 .family(address.family())
                 .priority(Math.min(template.priority(), RouterSettings.OWNER_PRIORITY - 1))
-                .advertInterval(lossy ? Duration.ofSeconds(1) : ADVERT_INTERVAL)
-                .downTimerAdverts(lossy ? template.downTimerAdverts() : MISSED_ADVERTS)
+                .advertisementInterval(lossy ? Duration.ofSeconds(1) : ADVERTISEMENT_INTERVAL)
+                .downTimerAdvertisements(lossy ? template.downTimerAdvertisements() : MISSED_ADVERTISEMENTS)
                 .vipLifetime(ADDRESS_LIFETIME)
                 // Avoid needless failovers, because each one resets the open connections.
                 .preempt(false)

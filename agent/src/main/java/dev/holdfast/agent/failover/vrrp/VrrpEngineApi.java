@@ -5,7 +5,7 @@ import dev.holdfast.vrrp.engine.spec.EngineSpec;
 import dev.holdfast.vrrp.engine.status.EngineException;
 import dev.holdfast.vrrp.engine.status.EngineListener;
 import dev.holdfast.vrrp.engine.status.EngineStatus;
-import dev.holdfast.vrrp.engine.status.HandOverResult;
+import dev.holdfast.vrrp.engine.status.HandoverResult;
 import dev.holdfast.vrrp.engine.status.InstanceStatus;
 import dev.holdfast.vrrp.policy.EffectivePriority;
 import dev.holdfast.vrrp.wire.RejectReason;
@@ -49,13 +49,13 @@ public interface VrrpEngineApi {
     CompletableFuture<Map<String, Map<RejectReason, Long>>> rejectedByInterface();
 
     /** Hands the MASTER role over to another host, for one instance or, if empty, for all. */
-    CompletableFuture<List<HandOverResult>> handOver(Optional<String> instance);
+    CompletableFuture<List<HandoverResult>> handOver(Optional<String> instance);
 
     /** Lets an instance preempt again after {@link #handOver}. */
     CompletableFuture<Void> standForElection(String instance);
 
     /** Warms up the JVM by simulating this many failovers, so that a real one runs compiled code. */
-    void rehearse(int takeOvers);
+    void rehearse(int failovers);
 
     /** Hands over all VIPs, and then stops. */
     CompletableFuture<Void> leave(Duration timeout);

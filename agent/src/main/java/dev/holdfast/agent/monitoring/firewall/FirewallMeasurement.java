@@ -126,9 +126,9 @@ final class FirewallMeasurement {
 
     private void reportUntestedTraffic(List<InstanceSpec> specs) {
         for (InstanceSpec spec : specs) {
-            RequiredTraffic adverts = RequiredTraffic.ofAdverts(spec);
-            if (!testedKeys.contains(deduplicationKey(adverts, plan.ifindex(spec), spec.family()))) {
-                untestedNotes.add(adverts.describe() + " on " + spec.interfaceName()
+            RequiredTraffic advertisements = RequiredTraffic.ofAdvertisements(spec);
+            if (!testedKeys.contains(deduplicationKey(advertisements, plan.ifindex(spec), spec.family()))) {
+                untestedNotes.add(advertisements.describe() + " on " + spec.interfaceName()
                         + " (no other agent is known on that network)");
             }
         }

@@ -113,11 +113,12 @@ record FirewallProbePlan(
                     && interfaces.stream().anyMatch(nic -> nic.index() == ifindex && isOnLink(nic, remote))) {
                 IpAddress unspecified = new IpAddress(spec.family(), 0, 0);
                 packets.put(
-                        RequiredTraffic.ofAdverts(spec),
+                        RequiredTraffic.ofAdvertisements(spec),
                         vrrpPacket(ifindex, source.orElse(unspecified), multicast.group(spec.family())));
             } else if (spec.transport().peerAddresses().contains(toIpAddress(remote)) && maySendFromLocal) {
                 packets.put(
-                        RequiredTraffic.ofAdverts(spec), vrrpPacket(ifindex, toIpAddress(local), toIpAddress(remote)));
+                        RequiredTraffic.ofAdvertisements(spec),
+                        vrrpPacket(ifindex, toIpAddress(local), toIpAddress(remote)));
             }
         }
         return packets;

@@ -24,7 +24,7 @@ public record RequiredTraffic(String purpose, int protocol, int port, Optional<S
     private static final int GOSSIP_PORT = 7946;
 
     /** Returns the VRRP traffic of an instance. */
-    public static RequiredTraffic ofAdverts(InstanceSpec spec) {
+    public static RequiredTraffic ofAdvertisements(InstanceSpec spec) {
         Optional<String> group = Optional.empty();
         if (spec.transport() instanceof Transport.Multicast multicast) {
             group = Optional.of(multicast.group(spec.family()).toString());

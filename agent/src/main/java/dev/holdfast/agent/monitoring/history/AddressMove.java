@@ -20,7 +20,7 @@ import java.util.function.Supplier;
  *
  * @param taken true if this host took over the VIPs, false if it released them
  * @param peerAddress the router from which the instance last received an advertisement before the transition
- * @param sinceLastAdvert the time since that advertisement
+ * @param sinceLastAdvertisement the time since that advertisement
  * @param failingChecks describes this host's failing checks, if any; takes a lock, so it must not be called on the
  *     event loop
  * @param nanos the time of the transition, as {@link System#nanoTime()}
@@ -30,7 +30,7 @@ public record AddressMove(
         boolean taken,
         TransitionReason reason,
         Optional<IpAddress> peerAddress,
-        Duration sinceLastAdvert,
+        Duration sinceLastAdvertisement,
         Supplier<List<String>> failingChecks,
         long nanos) {
     /** Moves with the same cause within this time are recorded as one event. */
@@ -88,8 +88,8 @@ public record AddressMove(
         if (first.taken) {
             // There is a gap only if a known MASTER has stopped advertising. A planned handover leaves no gap.
             boolean failover = first.reason == TransitionReason.MASTER_DOWN && peer.isPresent();
-            Duration clientWait = failover ? first.sinceLastAdvert : Duration.ZERO;
-            Description text = first.describeTakeOver(self, vipText, peer);
+            Duration clientWait = failover ? first.sinceLastAdvertisement : Duration.ZERO;
+            Description text = first.describeFailover(self, vipText, peer);
             return List.of(new LocalEvent(
                     LocalEvent.Phase.ONE_OFF,
                     Event.Kind.VIP_MOVED,
@@ -141,7 +141,7 @@ public record AddressMove(
         };
     }
 
-    private Description describeTakeOver(String self, String vipText, Optional<String> previousMaster) {
+    private Description describeFailover(String self, String vipText, Optional<String> previousMaster) {
         if (previousMaster.isEmpty()) {
             Description text = Description.of(vipText, self + " became MASTER for " + vipText);
             return reason == TransitionReason.MASTER_DOWN
@@ -155,7 +155,7 @@ public record AddressMove(
                 Description.of(
                         vipText,
                         vipText + " failed over from " + previous + " to " + self + " in "
-                                + TextFormat.preciseSeconds(sinceLastAdvert));
+                                + TextFormat.preciseSeconds(sinceLastAdvertisement));
             case MASTER_RESIGNED -> Description.of(vipText, previous + " handed " + vipText + " over to " + self);
             case PREEMPTED_LOWER_PRIORITY -> takeover.because(previous + " has a lower priority");
             default -> takeover.because(reason.text());

@@ -42,7 +42,7 @@ public final class AgentTimers {
         }
     }
 
-    /** Records a self-healing action that has ended or was cancelled. */
+    /** Records a self-healing action that has ended or was canceled. */
     public void recordAction(Action action, Result result, Duration duration) {
         List<String> tags = List.of("action", action.label(), "result", result.label());
         record(

@@ -30,11 +30,11 @@ final class KeepalivedExporterMeters extends SnapshotMeters<Scrape> {
         counter(
                 "keepalived.advertisements.received",
                 "Total number of valid VRRP advertisements received",
-                perInstance(InstanceStatus::advertsReceived));
+                perInstance(InstanceStatus::advertisementsReceived));
         counter(
                 "keepalived.advertisements.sent",
                 "Total number of VRRP advertisements sent",
-                perInstance(InstanceStatus::advertsSent));
+                perInstance(InstanceStatus::advertisementsSent));
         counter(
                 "keepalived.become.master",
                 "Total number of transitions to MASTER",
@@ -70,7 +70,7 @@ final class KeepalivedExporterMeters extends SnapshotMeters<Scrape> {
         counter(
                 "keepalived.advertisements.interval.errors",
                 "Total number of packets rejected because of a mismatched or invalid advertisement interval",
-                rejected(RejectReason.ADVERT_INTERVAL, RejectReason.ZERO_INTERVAL));
+                rejected(RejectReason.ADVERTISEMENT_INTERVAL, RejectReason.ZERO_INTERVAL));
         counter(
                 "keepalived.authentication.invalid",
                 "Always 0, because an unknown authentication type is counted as a mismatch",

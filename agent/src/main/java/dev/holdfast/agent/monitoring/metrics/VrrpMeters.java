@@ -33,11 +33,11 @@ final class VrrpMeters extends SnapshotMeters<AgentStatus> {
         counter(
                 "holdfast.vrrp.advertisements.sent",
                 "Total number of VRRP advertisements sent",
-                perInstance(vrrp -> singleRow(vrrp.advertsSent())));
+                perInstance(vrrp -> singleRow(vrrp.advertisementsSent())));
         counter(
                 "holdfast.vrrp.advertisements.received",
                 "Total number of valid VRRP advertisements received",
-                perInstance(vrrp -> singleRow(vrrp.advertsReceived())));
+                perInstance(vrrp -> singleRow(vrrp.advertisementsReceived())));
         counter(
                 "holdfast.vrrp.priority.zero.sent",
                 "Total number of advertisements sent with priority 0, which gives up the MASTER role",

@@ -88,7 +88,7 @@ public final class HostFindings {
                 .filter(vrrp -> vrrp.state() != VrrpState.FAULT)
                 .forEach(vrrp -> checkInstance(vrrp, List.of()));
         checkConfiguration(status.configuration());
-        checkAdvertSigning();
+        checkAdvertisementSigning();
         status.peers().duplicateNames().forEach(this::addDuplicateName);
         checkHooksAndAlerts();
         checkProcess(status.process());
@@ -153,14 +153,14 @@ public final class HostFindings {
                 "Holdfast counts them as one host, so the loss of either can go unnoticed. The usual cause is a cloned disk.");
     }
 
-    private void checkAdvertSigning() {
+    private void checkAdvertisementSigning() {
         boolean enforcedEverywhere = status.instances().stream()
                 .map(instance -> instance.vrrp().spec().hmac())
                 .allMatch(hmac -> hmac.isPresent() && hmac.get().mode() == HmacMode.ENFORCE);
         if (status.peers().awaitsSigning() && !enforcedEverywhere) {
             add(
                     FindingCode.ADVERTISEMENTS_UNSIGNED,
-                    "adverts",
+                    "advertisements",
                     "Unsigned VRRP advertisements are still accepted",
                     "Any device on the network can take over the VIP.");
         }
@@ -193,7 +193,7 @@ public final class HostFindings {
         vrrp.refused().stream()
                 .filter(sender -> !isRewrittenByNat(sender) && sender.reason() != RejectReason.HMAC_STALE)
                 .findFirst()
-                .ifPresent(sender -> addRejectedAdverts(vrrp.spec(), sender));
+                .ifPresent(sender -> addRejectedAdvertisements(vrrp.spec(), sender));
         // Rejected advertisements, as with a wrong token, are the likely cause of a conflict, so they are listed first.
         checkAddressConflicts(vrrp);
         if (vrrp.clock().isPresent()) {
@@ -232,7 +232,7 @@ public final class HostFindings {
         add(FindingCode.ADVERTISEMENTS_REWRITTEN, spec.name(), title, detail, remedy);
     }
 
-    private void addRejectedAdverts(InstanceSpec spec, RefusedSender sender) {
+    private void addRejectedAdvertisements(InstanceSpec spec, RefusedSender sender) {
         String detail = describeRejection(sender, spec.name()) + ", so both hosts may own the VIP.";
         String remedy;
         if (status.peers().enabled() && WRONG_KEY_REASONS.contains(sender.reason())) {
@@ -285,7 +285,8 @@ public final class HostFindings {
                 host + "uses a different cluster token or signing key for " + instance;
             case HMAC_REPLAY -> host + "sends replayed advertisements for " + instance;
             case VERSION -> host + "uses a different VRRP version for " + instance;
-            case ADVERT_INTERVAL, ZERO_INTERVAL -> host + "uses a different advertisement interval for " + instance;
+            case ADVERTISEMENT_INTERVAL, ZERO_INTERVAL ->
+                host + "uses a different advertisement interval for " + instance;
             case UNKNOWN_PEER -> host + "is not a unicast peer of " + instance;
             case ADDRESS_LIST -> host + "advertises different VIPs for " + instance;
             case FOREIGN_ROUTER -> host + "uses the virtual router ID of " + instance + " for other addresses";

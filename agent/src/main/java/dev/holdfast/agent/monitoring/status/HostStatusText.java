@@ -110,7 +110,7 @@ public final class HostStatusText {
 
         text.append(lineIfPresent(
                 "  advertisements rejected since the agent started: ",
-                counts(instance.adverts().rejected())));
+                counts(instance.advertisements().rejected())));
         for (InstanceReport.Tracker tracker : instance.trackers()) {
             text.append("  " + tracker.kind().label() + " " + tracker.name() + ": " + tracker.state()
                     + TextFormat.parenthesized(tracker.detail()) + "\n");

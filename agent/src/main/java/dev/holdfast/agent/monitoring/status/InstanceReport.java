@@ -46,7 +46,7 @@ public record InstanceReport(
         @JsonUnwrapped VirtualAddresses vips,
         Optional<Master> master,
         List<String> faults,
-        @JsonUnwrapped Adverts adverts,
+        @JsonUnwrapped Advertisements advertisements,
         Map<VrrpState, Long> transitions,
         List<Tracker> trackers) {
 
@@ -57,7 +57,7 @@ public record InstanceReport(
      * @param version the VRRP version, 2 or 3
      * @param family {@code ipv4} or {@code ipv6}
      * @param trackInterface whether the instance enters FAULT when its interface goes down
-     * @param downTimerAdverts the number of missed advertisements after which the MASTER counts as down
+     * @param downTimerAdvertisements the number of missed advertisements after which the MASTER counts as down
      */
     public record Config(
             int priority,
@@ -68,8 +68,8 @@ public record InstanceReport(
             TransportMode transport,
             boolean trackInterface,
             boolean preempt,
-            int downTimerAdverts,
-            long advertIntervalMillis,
+            int downTimerAdvertisements,
+            long advertisementIntervalMillis,
             @JsonInclude(NON_ABSENT) Optional<Mac> virtualMac) {
         static Config of(InstanceSpec spec) {
             return new Config(
@@ -81,8 +81,8 @@ public record InstanceReport(
                     spec.transport() instanceof Transport.Unicast ? TransportMode.UNICAST : TransportMode.MULTICAST,
                     spec.followsInterface(),
                     spec.preempt(),
-                    spec.downTimerAdverts(),
-                    spec.advertInterval().toMillis(),
+                    spec.downTimerAdvertisements(),
+                    spec.advertisementInterval().toMillis(),
                     spec.virtualMac().map(mac -> new Mac(mac.interfaceName(), mac.addressText())));
         }
     }
@@ -117,10 +117,11 @@ public record InstanceReport(
      *
      * @param rejected the numbers of rejected packets, by reason
      */
-    public record Adverts(long advertsSent, long advertsReceived, Map<String, Long> rejected) {
+    public record Advertisements(long advertisementsSent, long advertisementsReceived, Map<String, Long> rejected) {
 
-        static Adverts of(InstanceStatus vrrp) {
-            return new Adverts(vrrp.advertsSent(), vrrp.advertsReceived(), VrrpReport.byLabel(vrrp.rejected()));
+        static Advertisements of(InstanceStatus vrrp) {
+            return new Advertisements(
+                    vrrp.advertisementsSent(), vrrp.advertisementsReceived(), VrrpReport.byLabel(vrrp.rejected()));
         }
     }
 
@@ -184,7 +185,7 @@ public record InstanceReport(
                 VirtualAddresses.of(vrrp),
                 vrrp.masterAddress().map(address -> new Master(address.toString(), vrrp.masterPriority())),
                 vrrp.faults(),
-                Adverts.of(vrrp),
+                Advertisements.of(vrrp),
                 vrrp.transitions(),
                 instance.trackers().stream().map(Tracker::of).toList());
     }

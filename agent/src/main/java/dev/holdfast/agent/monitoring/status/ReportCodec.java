@@ -36,7 +36,7 @@ public final class ReportCodec {
             .build());
 
     /** The keys of a VRRP instance whose values change with every advertisement. */
-    private static final List<String> COUNTER_KEYS = List.of("advertsSent", "advertsReceived");
+    private static final List<String> COUNTER_KEYS = List.of("advertisementsSent", "advertisementsReceived");
 
     /** The keys of a VRRP instance that a comparison of the hosts does not need. */
     private static final List<String> DETAIL_KEYS = List.of("reason", "family", "heldAddresses", "transitions");

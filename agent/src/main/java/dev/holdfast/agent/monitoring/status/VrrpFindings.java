@@ -45,7 +45,7 @@ final class VrrpFindings {
             Map.entry("virtual router IDs", InstanceReport.Config::vrid),
             Map.entry("VRRP versions", InstanceReport.Config::version),
             Map.entry("transports", config -> config.transport().label()),
-            Map.entry("advertisement intervals (ms)", InstanceReport.Config::advertIntervalMillis));
+            Map.entry("advertisement intervals (ms)", InstanceReport.Config::advertisementIntervalMillis));
 
     private final List<Agent> agents;
     private final Presence presence;

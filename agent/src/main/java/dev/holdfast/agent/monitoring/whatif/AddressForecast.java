@@ -217,9 +217,9 @@ public record AddressForecast(List<String> addresses, List<String> holders, long
      */
     private static long masterDownMillis(Member backup, int priority, AddressGroup group) {
         Member master = group.membersIn(VrrpState.MASTER).stream().findFirst().orElse(backup);
-        long interval = TimeUnit.MILLISECONDS.toNanos(master.instance().config().advertIntervalMillis());
+        long interval = TimeUnit.MILLISECONDS.toNanos(master.instance().config().advertisementIntervalMillis());
         VrrpVersion version = backup.instance().config().version() == 2 ? VrrpVersion.V2 : VrrpVersion.V3;
-        return TimeUnit.NANOSECONDS.toMillis(backup.instance().config().downTimerAdverts() * interval
+        return TimeUnit.NANOSECONDS.toMillis(backup.instance().config().downTimerAdvertisements() * interval
                 + TimerMath.skewNanos(version, priority, interval));
     }
 }

@@ -63,7 +63,7 @@ public final class Scheduler implements AutoCloseable {
         private final Semaphore wakeUps = new Semaphore(0);
         private final Thread thread;
         private volatile boolean failing;
-        private volatile boolean cancelled;
+        private volatile boolean canceled;
 
         private Job(String name, Supplier<Duration> pause, Task task) {
             thread = Thread.ofVirtual().name(name).unstarted(() -> loop(pause, task));
@@ -75,13 +75,13 @@ public final class Scheduler implements AutoCloseable {
         }
 
         private void cancel() {
-            cancelled = true;
+            canceled = true;
             thread.interrupt();
         }
 
         private void loop(Supplier<Duration> pause, Task task) {
             try {
-                while (!cancelled) {
+                while (!canceled) {
                     // Sleep for the pause or until woken. Several wake-ups cause a single run.
                     boolean _ = wakeUps.tryAcquire(pause.get().toNanos(), TimeUnit.NANOSECONDS);
                     wakeUps.drainPermits();
@@ -98,7 +98,7 @@ public final class Scheduler implements AutoCloseable {
                 failing = false;
             } catch (RuntimeException | Error e) {
                 // Log only the first failure of a series, and none that the interrupt from cancel() may have caused.
-                if (!failing && !cancelled) {
+                if (!failing && !canceled) {
                     LOG.error("Task {} failed and will be retried", thread.getName(), e);
                 }
                 failing = true;

@@ -233,7 +233,7 @@ public final class JsonCodec {
         @Override
         public String[] findEnumValues(MapperConfig<?> config, AnnotatedClass type, Enum<?>[] values, String[] names) {
             return Stream.of(values)
-                    .map(value -> value instanceof LabeledEnum labelled ? labelled.label() : value.name())
+                    .map(value -> value instanceof LabeledEnum labeled ? labeled.label() : value.name())
                     .toArray(String[]::new);
         }
 

@@ -32,7 +32,7 @@ class StatusPageFeedTest {
     /** Simulates this host, "a", and one peer, "b". */
     private static final class FakeSource {
         /** A counter that differs in every report, like the advertisement counters of a real agent. */
-        private final AtomicInteger adverts = new AtomicInteger();
+        private final AtomicInteger advertisements = new AtomicInteger();
 
         private final AtomicInteger peerPolls = new AtomicInteger();
 
@@ -53,7 +53,7 @@ class StatusPageFeedTest {
             status.putArray("instances")
                     .addObject()
                     .put("state", state)
-                    .put("advertsReceived", adverts.incrementAndGet());
+                    .put("advertisementsReceived", advertisements.incrementAndGet());
             return Reports.read(Reports.withHostDefaults(status), HostReport.class);
         }
     }
@@ -90,11 +90,11 @@ class StatusPageFeedTest {
     @Test
     void doesNotPublishWhenOnlyCountersChange() throws Exception {
         Feed.Version version = feed.next(Feed.BEFORE_FIRST_VERSION, TIMEOUT).orElseThrow();
-        int advertsBefore = source.adverts.get();
+        int advertisementsBefore = source.advertisements.get();
         Duration moreThanTwoPolls = Duration.ofMillis(2500);
         assertThat(feed.next(version.number(), moreThanTwoPolls)).isEmpty();
-        assertThat(source.adverts.get()).as("the source is still polled").isGreaterThan(advertsBefore);
-        assertThat(version.json()).doesNotContain("advertsReceived");
+        assertThat(source.advertisements.get()).as("the source is still polled").isGreaterThan(advertisementsBefore);
+        assertThat(version.json()).doesNotContain("advertisementsReceived");
     }
 
     @Test

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.agent.Fixtures;
 import dev.holdfast.swarm.core.finding.Finding;
-import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
+import dev.holdfast.vrrp.engine.advertisement.ObservedAdvertisement;
 import dev.holdfast.vrrp.engine.host.InterfaceInfo;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
@@ -40,13 +40,13 @@ class DoctorChecksTest {
         return findings.stream().map(finding -> finding.code().label()).toList();
     }
 
-    private static ObservedAdvert advert(String source, int id, int priority, String... addresses) {
-        return new ObservedAdvert(
+    private static ObservedAdvertisement advertisement(String source, int id, int priority, String... addresses) {
+        return new ObservedAdvertisement(
                 IpAddress.parse(source),
                 id,
                 priority,
                 Set.copyOf(Arrays.stream(addresses).map(IpAddress::parse).toList()),
-                ObservedAdvert.Settings.USUAL);
+                ObservedAdvertisement.Settings.USUAL);
     }
 
     @ParameterizedTest
@@ -97,19 +97,19 @@ class DoctorChecksTest {
 
     @Test
     void reportsRouterIdUsedForOtherAddresses() {
-        ObservedAdvert sameIdAndAddress = advert("10.0.0.61", ROUTER_ID, PRIORITY, "10.0.0.70");
-        ObservedAdvert otherIdAndAddress = advert("10.0.0.1", /* id= */ 50, PRIORITY, "10.0.0.99");
-        assertThat(OtherRoutersCheck.checkAdverts(SPEC, List.of(sameIdAndAddress), CONFIG_FIX))
+        ObservedAdvertisement sameIdAndAddress = advertisement("10.0.0.61", ROUTER_ID, PRIORITY, "10.0.0.70");
+        ObservedAdvertisement otherIdAndAddress = advertisement("10.0.0.1", /* id= */ 50, PRIORITY, "10.0.0.99");
+        assertThat(OtherRoutersCheck.checkAdvertisements(SPEC, List.of(sameIdAndAddress), CONFIG_FIX))
                 .isEmpty();
-        assertThat(OtherRoutersCheck.checkAdverts(SPEC, List.of(otherIdAndAddress), CONFIG_FIX))
+        assertThat(OtherRoutersCheck.checkAdvertisements(SPEC, List.of(otherIdAndAddress), CONFIG_FIX))
                 .isEmpty();
 
         // A foreign router uses the IDs 51 and 52, so the next free ID is 53.
-        List<Finding> findings = OtherRoutersCheck.checkAdverts(
+        List<Finding> findings = OtherRoutersCheck.checkAdvertisements(
                 SPEC,
                 List.of(
-                        advert("10.0.0.1", ROUTER_ID, PRIORITY, "10.0.0.99"),
-                        advert("10.0.0.1", /* id= */ 52, PRIORITY, "10.0.0.98")),
+                        advertisement("10.0.0.1", ROUTER_ID, PRIORITY, "10.0.0.99"),
+                        advertisement("10.0.0.1", /* id= */ 52, PRIORITY, "10.0.0.98")),
                 CONFIG_FIX);
         assertThat(labels(findings)).containsExactly("vrid-in-use");
         assertThat(findings.getFirst().text()).contains("10.0.0.1 advertises", "10.0.0.99");
@@ -121,12 +121,14 @@ class DoctorChecksTest {
 
     @Test
     void reportsTwoMastersUnlessOneIsResigning() {
-        ObservedAdvert master = advert("10.0.0.61", ROUTER_ID, PRIORITY, "10.0.0.70");
-        assertThat(labels(OtherRoutersCheck.checkAdverts(
-                        SPEC, List.of(master, advert("10.0.0.62", ROUTER_ID, PRIORITY - 10, "10.0.0.70")), CONFIG_FIX)))
+        ObservedAdvertisement master = advertisement("10.0.0.61", ROUTER_ID, PRIORITY, "10.0.0.70");
+        assertThat(labels(OtherRoutersCheck.checkAdvertisements(
+                        SPEC,
+                        List.of(master, advertisement("10.0.0.62", ROUTER_ID, PRIORITY - 10, "10.0.0.70")),
+                        CONFIG_FIX)))
                 .containsExactly("two-masters");
-        ObservedAdvert resigning = advert("10.0.0.62", ROUTER_ID, /* priority= */ 0, "10.0.0.70");
-        assertThat(OtherRoutersCheck.checkAdverts(SPEC, List.of(master, resigning), CONFIG_FIX))
+        ObservedAdvertisement resigning = advertisement("10.0.0.62", ROUTER_ID, /* priority= */ 0, "10.0.0.70");
+        assertThat(OtherRoutersCheck.checkAdvertisements(SPEC, List.of(master, resigning), CONFIG_FIX))
                 .isEmpty();
     }
 

@@ -8,7 +8,7 @@ import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.config.TrackConfig.SwarmTracking;
 import dev.holdfast.keepalived.ConfigLoader;
 import dev.holdfast.swarm.host.DefaultGateway;
-import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
+import dev.holdfast.vrrp.engine.advertisement.ObservedAdvertisement;
 import dev.holdfast.vrrp.engine.host.InterfaceInfo;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.Transport;
@@ -53,8 +53,9 @@ class InitConfigFileTest {
                 1, name, up, up, Stream.of(addresses).map(VipAddress::parse).toList());
     }
 
-    private static ObservedAdvert advertWithId(int id) {
-        return new ObservedAdvert(IpAddress.parse("10.0.0.9"), id, 100, Set.of(), ObservedAdvert.Settings.USUAL);
+    private static ObservedAdvertisement advertisementWithId(int id) {
+        return new ObservedAdvertisement(
+                IpAddress.parse("10.0.0.9"), id, 100, Set.of(), ObservedAdvertisement.Settings.USUAL);
     }
 
     @ParameterizedTest
@@ -109,11 +110,12 @@ class InitConfigFileTest {
     @Test
     void choosesUnusedRouterId() {
         assertThat(InitDefaults.findUnusedRouterId(List.of())).isEqualTo(51);
-        assertThat(InitDefaults.findUnusedRouterId(List.of(advertWithId(51), advertWithId(52), advertWithId(7))))
+        assertThat(InitDefaults.findUnusedRouterId(
+                        List.of(advertisementWithId(51), advertisementWithId(52), advertisementWithId(7))))
                 .isEqualTo(53);
-        List<ObservedAdvert> allIdsExcept3 = IntStream.rangeClosed(1, 255)
+        List<ObservedAdvertisement> allIdsExcept3 = IntStream.rangeClosed(1, 255)
                 .filter(id -> id != 3)
-                .mapToObj(InitConfigFileTest::advertWithId)
+                .mapToObj(InitConfigFileTest::advertisementWithId)
                 .toList();
         assertThat(InitDefaults.findUnusedRouterId(allIdsExcept3)).isEqualTo(3);
     }
@@ -168,7 +170,7 @@ class InitConfigFileTest {
                 "eth0.5",
                 /* wireless= */ false,
                 /* virtualRouterId= */ 51,
-                ObservedAdvert.Settings.USUAL,
+                ObservedAdvertisement.Settings.USUAL,
                 InitDefaults.assignPriorities(List.of("cube01", "cube02.example.org")),
                 peers,
                 unicast,
@@ -180,7 +182,7 @@ class InitConfigFileTest {
     }
 
     /** Returns the file of a host that joins virtual router 7 with priority 89, by unicast if there are peers. */
-    private static InitConfigFile joiningFile(String vip, ObservedAdvert.Settings settings, IpAddress... peers) {
+    private static InitConfigFile joiningFile(String vip, ObservedAdvertisement.Settings settings, IpAddress... peers) {
         return new InitConfigFile(
                 List.of(VipAddress.parse(vip)),
                 "eth0",
@@ -233,7 +235,7 @@ class InitConfigFileTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            # address | VRRP version | advert interval in ms | password
+            # address | VRRP version | advertisement interval in ms | password
             10.0.0.70/22 | 2 | 1000 | ''
             10.0.0.70/22 | 2 | 5000 | s3"c\\ret
             10.0.0.70/22 | 3 | 100  | ''
@@ -242,14 +244,14 @@ class InitConfigFileTest {
     void copiesSettingsFromExistingMaster(String vip, int version, int millis, String password) throws Exception {
         Authentication authentication =
                 password.isEmpty() ? new Authentication.None() : new Authentication.Pass(password);
-        ObservedAdvert.Settings settings =
-                new ObservedAdvert.Settings(version, Duration.ofMillis(millis), Optional.of(authentication), false);
+        ObservedAdvertisement.Settings settings = new ObservedAdvertisement.Settings(
+                version, Duration.ofMillis(millis), Optional.of(authentication), false);
         InitConfigFile configFile = joiningFile(vip, settings);
 
         InstanceSpec spec = load(configFile).vrrp().specs().getFirst();
 
         assertThat(spec.version().number()).isEqualTo(version);
-        assertThat(spec.advertInterval()).isEqualTo(settings.interval());
+        assertThat(spec.advertisementInterval()).isEqualTo(settings.interval());
         assertThat(spec.authentication()).isEqualTo(authentication);
         assertThat(spec.virtualRouterId()).isEqualTo(7);
         // A single priority applies regardless of the host name.
@@ -259,7 +261,7 @@ class InitConfigFileTest {
     /** keepalived sends IPv6 unicast advertisements with a hop limit of 64 instead of 255. */
     @Test
     void acceptsHopLimitOfExistingMaster() throws Exception {
-        ObservedAdvert.Settings settings = new ObservedAdvert.Settings(
+        ObservedAdvertisement.Settings settings = new ObservedAdvertisement.Settings(
                 3,
                 Duration.ofSeconds(1),
                 Optional.of(new Authentication.None()),
@@ -276,12 +278,12 @@ class InitConfigFileTest {
 
     @Test
     void includesAllAddressesOfExistingMaster() {
-        ObservedAdvert master = new ObservedAdvert(
+        ObservedAdvertisement master = new ObservedAdvertisement(
                 IpAddress.parse("10.0.0.9"),
                 51,
                 100,
                 Set.of(IpAddress.parse("10.0.0.70"), IpAddress.parse("10.0.0.71"), IpAddress.parse("203.0.113.7")),
-                ObservedAdvert.Settings.USUAL);
+                ObservedAdvertisement.Settings.USUAL);
         assertThat(InitDefaults.allVirtualAddresses(VipAddress.parse("10.0.0.70/22"), Optional.of(master), HOST))
                 .containsExactly(
                         VipAddress.parse("10.0.0.70/22"),
@@ -300,12 +302,12 @@ class InitConfigFileTest {
     void derivesPriorityBelowMasterFromOwnAddress(int masterPriority, String ownAddress, int expectedPriority) {
         InterfaceInfo nic = nic("eth0", true, "fe80::1/64", ownAddress + "/24");
         assertThat(InitDefaults.priorityBelow(
-                        new ObservedAdvert(
+                        new ObservedAdvertisement(
                                 IpAddress.parse("10.0.0.9"),
                                 51,
                                 masterPriority,
                                 Set.of(),
-                                ObservedAdvert.Settings.USUAL),
+                                ObservedAdvertisement.Settings.USUAL),
                         nic))
                 .isEqualTo(expectedPriority);
     }

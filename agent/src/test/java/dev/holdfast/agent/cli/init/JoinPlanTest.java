@@ -95,7 +95,7 @@ class JoinPlanTest {
         assertThat(spec.interfaceName()).isEqualTo("enp1s0");
         assertThat(spec.priority()).isEqualTo(priority);
         assertThat(spec.initialState()).isEqualTo(VrrpState.BACKUP);
-        assertThat(spec.advertInterval()).hasSeconds(2);
+        assertThat(spec.advertisementInterval()).hasSeconds(2);
         assertThat(spec.authentication()).isEqualTo(new Authentication.Pass("007=x"));
         // The file's peer is kept. Each member is added with its address in this subnet, and the same min-ttl.
         assertThat(((Transport.Unicast) spec.transport()).peers())

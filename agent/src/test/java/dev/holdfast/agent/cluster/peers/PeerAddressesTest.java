@@ -3,7 +3,7 @@ package dev.holdfast.agent.cluster.peers;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.config.HoldfastConfig.PeersConfig;
-import dev.holdfast.config.HoldfastConfig.SignAdverts;
+import dev.holdfast.config.HoldfastConfig.SignAdvertisements;
 import dev.holdfast.swarm.core.peer.Member;
 import dev.holdfast.swarm.core.peer.MemberList;
 import java.net.InetAddress;
@@ -31,7 +31,7 @@ class PeerAddressesTest {
 
     /** Computes the addresses for a cluster whose only other member, "b", exists if it has any addresses. */
     private static PeerAddresses peerAddresses(List<InetAddress> memberAddresses, List<InetAddress> swarmNodes) {
-        PeersConfig config = new PeersConfig(endpoint("0.0.0.0"), List.of(), List.of(), SignAdverts.AUTO);
+        PeersConfig config = new PeersConfig(endpoint("0.0.0.0"), List.of(), List.of(), SignAdvertisements.AUTO);
         MemberList list = MemberList.EMPTY;
         if (!memberAddresses.isEmpty()) {
             List<String> literals =

@@ -156,7 +156,7 @@ class PeerMessengerTest {
     private void applySecrets(String name, ClusterSecret... secrets) {
         List<InetSocketAddress> seeds = List.copyOf(addresses.values());
         PeersConfig config =
-                new PeersConfig(addresses.get(name), List.of(secrets), seeds, HoldfastConfig.SignAdverts.AUTO);
+                new PeersConfig(addresses.get(name), List.of(secrets), seeds, HoldfastConfig.SignAdvertisements.AUTO);
         agent(name).apply(name, config, /* unicastPeers= */ List.of(), /* virtualAddresses= */ Set.of());
     }
 

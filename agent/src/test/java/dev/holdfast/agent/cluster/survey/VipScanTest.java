@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.holdfast.agent.cluster.survey.InitRefusedException.InitRefusal;
 import dev.holdfast.swarm.host.DefaultGateway;
-import dev.holdfast.vrrp.engine.advert.ObservedAdvert;
+import dev.holdfast.vrrp.engine.advertisement.ObservedAdvertisement;
 import dev.holdfast.vrrp.engine.host.InterfaceInfo;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.net.IpAddress;
@@ -31,59 +31,62 @@ class VipScanTest {
     private static final int PRIORITY = 100;
 
     private static final Optional<Authentication> NO_PASSWORD = Optional.of(new Authentication.None());
-    private static final ObservedAdvert.Settings PLAIN = multicast(/* version= */ 2, NO_PASSWORD);
-    private static final ObservedAdvert.Settings VERSION_3 = multicast(/* version= */ 3, NO_PASSWORD);
-    private static final ObservedAdvert.Settings PASSWORD =
+    private static final ObservedAdvertisement.Settings PLAIN = multicast(/* version= */ 2, NO_PASSWORD);
+    private static final ObservedAdvertisement.Settings VERSION_3 = multicast(/* version= */ 3, NO_PASSWORD);
+    private static final ObservedAdvertisement.Settings PASSWORD =
             multicast(/* version= */ 2, Optional.of(new Authentication.Pass("1161")));
     /** A listener cannot learn the key of signed advertisements, so their authentication is unknown. */
-    private static final ObservedAdvert.Settings SIGNED = multicast(/* version= */ 2, Optional.empty());
+    private static final ObservedAdvertisement.Settings SIGNED = multicast(/* version= */ 2, Optional.empty());
 
-    private static final ObservedAdvert.Settings UNICAST =
-            new ObservedAdvert.Settings(2, Duration.ofSeconds(1), NO_PASSWORD, /* unicast= */ true);
+    private static final ObservedAdvertisement.Settings UNICAST =
+            new ObservedAdvertisement.Settings(2, Duration.ofSeconds(1), NO_PASSWORD, /* unicast= */ true);
 
     @Test
     void findsNoMasterIfAddressIsNotAdvertised() throws InitRefusedException {
         assertThat(findMaster(scan())).isEmpty();
-        assertThat(findMaster(scan(advertFor(OTHER_VIP)))).isEmpty();
+        assertThat(findMaster(scan(advertisementFor(OTHER_VIP)))).isEmpty();
     }
 
     @Test
     void joinsMasterWhoseSettingsCanBeCopied() throws InitRefusedException {
-        assertThat(findMaster(scan(advertWith(PLAIN)))).contains(HOST_A);
-        assertThat(findMaster(scan(advertWith(PASSWORD)))).contains(HOST_A);
-        assertThat(findMaster(scan(advertWith(UNICAST)))).contains(HOST_A);
-        assertThat(findMaster(scanWithPingReply(advertWith(VERSION_3)))).contains(HOST_A);
+        assertThat(findMaster(scan(advertisementWith(PLAIN)))).contains(HOST_A);
+        assertThat(findMaster(scan(advertisementWith(PASSWORD)))).contains(HOST_A);
+        assertThat(findMaster(scan(advertisementWith(UNICAST)))).contains(HOST_A);
+        assertThat(findMaster(scanWithPingReply(advertisementWith(VERSION_3)))).contains(HOST_A);
     }
 
     @Test
     void joinsRouterWithHighestPriority() throws InitRefusedException {
-        ObservedAdvert lowerPriority = new ObservedAdvert(HOST_B, ROUTER_ID, PRIORITY - 10, Set.of(VIP), PLAIN);
-        assertThat(findMaster(scan(lowerPriority, advertFor(VIP)))).contains(HOST_A);
+        ObservedAdvertisement lowerPriority =
+                new ObservedAdvertisement(HOST_B, ROUTER_ID, PRIORITY - 10, Set.of(VIP), PLAIN);
+        assertThat(findMaster(scan(lowerPriority, advertisementFor(VIP)))).contains(HOST_A);
     }
 
     @Test
     void ignoresRoutersOfOtherAddresses() throws InitRefusedException {
-        ObservedAdvert unrelated = new ObservedAdvert(HOST_B, OTHER_ROUTER_ID, PRIORITY, Set.of(OTHER_VIP), PLAIN);
-        assertThat(findMaster(scan(advertFor(VIP), unrelated))).contains(HOST_A);
+        ObservedAdvertisement unrelated =
+                new ObservedAdvertisement(HOST_B, OTHER_ROUTER_ID, PRIORITY, Set.of(OTHER_VIP), PLAIN);
+        assertThat(findMaster(scan(advertisementFor(VIP), unrelated))).contains(HOST_A);
     }
 
     @Test
     void requiresRequestedRouterIdToMatchMaster() throws InitRefusedException {
-        assertThat(findMasterWithId(scan(advertFor(VIP)), ROUTER_ID)).contains(HOST_A);
-        assertRefused(InitRefusal.OTHER_ID, () -> findMasterWithId(scan(advertFor(VIP)), OTHER_ROUTER_ID));
+        assertThat(findMasterWithId(scan(advertisementFor(VIP)), ROUTER_ID)).contains(HOST_A);
+        assertRefused(InitRefusal.OTHER_ID, () -> findMasterWithId(scan(advertisementFor(VIP)), OTHER_ROUTER_ID));
     }
 
     @Test
     void allowsUnicastOnlyIfMasterUsesIt() throws InitRefusedException {
-        assertThat(findUnicastMaster(scan(advertWith(UNICAST)))).contains(HOST_A);
-        assertRefused(InitRefusal.OTHER_TRANSPORT, () -> findUnicastMaster(scan(advertWith(PLAIN))));
+        assertThat(findUnicastMaster(scan(advertisementWith(UNICAST)))).contains(HOST_A);
+        assertRefused(InitRefusal.OTHER_TRANSPORT, () -> findUnicastMaster(scan(advertisementWith(PLAIN))));
     }
 
     @Test
     void refusesAddressThatIsInUseButNotAdvertised() {
         assertRefused(InitRefusal.ADDRESS_TAKEN, () -> findMaster(scanWithPingReply()));
         assertRefused(
-                InitRefusal.ADDRESS_TAKEN, () -> findMasterWithId(scanWithPingReply(advertFor(OTHER_VIP)), ROUTER_ID));
+                InitRefusal.ADDRESS_TAKEN,
+                () -> findMasterWithId(scanWithPingReply(advertisementFor(OTHER_VIP)), ROUTER_ID));
     }
 
     /** A container that is configured through variables shows the same message, and cannot pass any option. */
@@ -97,16 +100,18 @@ class VipScanTest {
     }
 
     @Test
-    void refusesSignedAdverts() {
-        assertRefused(InitRefusal.ADVERTS_SIGNED, () -> findMaster(scan(advertWith(SIGNED))));
+    void refusesSignedAdvertisements() {
+        assertRefused(InitRefusal.ADVERTISEMENTS_SIGNED, () -> findMaster(scan(advertisementWith(SIGNED))));
     }
 
     @Test
     void refusesRoutersWithConflictingSettings() {
-        ObservedAdvert otherId = new ObservedAdvert(HOST_B, OTHER_ROUTER_ID, PRIORITY, Set.of(VIP), PLAIN);
-        ObservedAdvert otherPassword = new ObservedAdvert(HOST_B, ROUTER_ID, PRIORITY, Set.of(VIP), PASSWORD);
-        assertRefused(InitRefusal.SEVERAL_ROUTERS, () -> findMaster(scan(advertFor(VIP), otherId)));
-        assertRefused(InitRefusal.SEVERAL_ROUTERS, () -> findMaster(scan(advertFor(VIP), otherPassword)));
+        ObservedAdvertisement otherId =
+                new ObservedAdvertisement(HOST_B, OTHER_ROUTER_ID, PRIORITY, Set.of(VIP), PLAIN);
+        ObservedAdvertisement otherPassword =
+                new ObservedAdvertisement(HOST_B, ROUTER_ID, PRIORITY, Set.of(VIP), PASSWORD);
+        assertRefused(InitRefusal.SEVERAL_ROUTERS, () -> findMaster(scan(advertisementFor(VIP), otherId)));
+        assertRefused(InitRefusal.SEVERAL_ROUTERS, () -> findMaster(scan(advertisementFor(VIP), otherPassword)));
     }
 
     @ParameterizedTest
@@ -119,51 +124,52 @@ class VipScanTest {
 
     @ParameterizedTest
     @CsvSource({"10.0.0.1, gateway", "10.0.0.61, own address"})
-    void refusesAdvertThatListsGatewayOrOwnAddress(String address, String expectedMessage) throws InitRefusedException {
+    void refusesAdvertisementThatListsGatewayOrOwnAddress(String address, String expectedMessage)
+            throws InitRefusedException {
         InterfaceInfo nic = new InterfaceInfo(
                 /* index= */ 2, "eth0", /* up= */ true, /* carrier= */ true, List.of(VipAddress.parse("10.0.0.61/24")));
         DefaultGateway.DefaultRoute route = new DefaultGateway.DefaultRoute("eth0", InetAddress.ofLiteral("10.0.0.1"));
         HostSurvey host = new HostSurvey("a", List.of(nic), Optional.of(route), List.of(), List.of());
 
-        VipScan.requireSafeAddresses(advertFor(OTHER_VIP), VIP, host);
-        assertThatThrownBy(() -> VipScan.requireSafeAddresses(advertFor(IpAddress.parse(address)), VIP, host))
+        VipScan.requireSafeAddresses(advertisementFor(OTHER_VIP), VIP, host);
+        assertThatThrownBy(() -> VipScan.requireSafeAddresses(advertisementFor(IpAddress.parse(address)), VIP, host))
                 .hasMessageContaining(expectedMessage);
     }
 
-    private static ObservedAdvert.Settings multicast(int version, Optional<Authentication> authentication) {
-        return new ObservedAdvert.Settings(version, Duration.ofSeconds(1), authentication, /* unicast= */ false);
+    private static ObservedAdvertisement.Settings multicast(int version, Optional<Authentication> authentication) {
+        return new ObservedAdvertisement.Settings(version, Duration.ofSeconds(1), authentication, /* unicast= */ false);
     }
 
     /** Returns HOST_A's advertisement for the address. */
-    private static ObservedAdvert advertFor(IpAddress address) {
-        return new ObservedAdvert(HOST_A, ROUTER_ID, PRIORITY, Set.of(address), PLAIN);
+    private static ObservedAdvertisement advertisementFor(IpAddress address) {
+        return new ObservedAdvertisement(HOST_A, ROUTER_ID, PRIORITY, Set.of(address), PLAIN);
     }
 
     /** Returns HOST_A's advertisement for {@link #VIP}. */
-    private static ObservedAdvert advertWith(ObservedAdvert.Settings settings) {
-        return new ObservedAdvert(HOST_A, ROUTER_ID, PRIORITY, Set.of(VIP), settings);
+    private static ObservedAdvertisement advertisementWith(ObservedAdvertisement.Settings settings) {
+        return new ObservedAdvertisement(HOST_A, ROUTER_ID, PRIORITY, Set.of(VIP), settings);
     }
 
-    private static VipScan scan(ObservedAdvert... adverts) {
-        return new VipScan(VipScan.LocalHolder.NOTHING, Set.of(adverts), /* respondsToPing= */ false);
+    private static VipScan scan(ObservedAdvertisement... advertisements) {
+        return new VipScan(VipScan.LocalHolder.NOTHING, Set.of(advertisements), /* respondsToPing= */ false);
     }
 
-    private static VipScan scanWithPingReply(ObservedAdvert... adverts) {
-        return new VipScan(VipScan.LocalHolder.NOTHING, Set.of(adverts), /* respondsToPing= */ true);
+    private static VipScan scanWithPingReply(ObservedAdvertisement... advertisements) {
+        return new VipScan(VipScan.LocalHolder.NOTHING, Set.of(advertisements), /* respondsToPing= */ true);
     }
 
     private static Optional<IpAddress> findMaster(VipScan scan) throws InitRefusedException {
         return scan.findMasterToJoin(VIP, Optional.empty(), /* unicast= */ false)
-                .map(ObservedAdvert::source);
+                .map(ObservedAdvertisement::source);
     }
 
     private static Optional<IpAddress> findMasterWithId(VipScan scan, int routerId) throws InitRefusedException {
         return scan.findMasterToJoin(VIP, Optional.of(routerId), /* unicast= */ false)
-                .map(ObservedAdvert::source);
+                .map(ObservedAdvertisement::source);
     }
 
     private static Optional<IpAddress> findUnicastMaster(VipScan scan) throws InitRefusedException {
-        return scan.findMasterToJoin(VIP, Optional.empty(), /* unicast= */ true).map(ObservedAdvert::source);
+        return scan.findMasterToJoin(VIP, Optional.empty(), /* unicast= */ true).map(ObservedAdvertisement::source);
     }
 
     private static void assertRefused(InitRefusal expected, ThrowingCallable call) {

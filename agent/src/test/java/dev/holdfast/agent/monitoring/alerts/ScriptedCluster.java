@@ -93,7 +93,7 @@ public final class ScriptedCluster {
     private final StringBuilder log = new StringBuilder();
     private final List<String> urgentTitles = new ArrayList<>();
     private final List<AlertMessage> messages = new ArrayList<>();
-    private boolean strayAdverts;
+    private boolean strayAdvertisements;
 
     public ScriptedSwarm swarm() {
         return swarm;
@@ -142,8 +142,8 @@ public final class ScriptedCluster {
         now = new Timestamp(now.nanos(), now.wall().plus(step));
     }
 
-    public void setStrayAdverts(boolean on) {
-        strayAdverts = on;
+    public void setStrayAdvertisements(boolean on) {
+        strayAdvertisements = on;
     }
 
     public void run(int seconds) {
@@ -417,7 +417,7 @@ public final class ScriptedCluster {
             VrrpState next = master ? VrrpState.MASTER : isFit() ? VrrpState.BACKUP : VrrpState.FAULT;
             if (next != state) {
                 if (master) {
-                    recordMove(true, previous.map(this::takeOverReason).orElse(TransitionReason.MASTER_DOWN), previous);
+                    recordMove(true, previous.map(this::takeoverReason).orElse(TransitionReason.MASTER_DOWN), previous);
                 } else if (state == VrrpState.MASTER) {
                     recordMove(
                             false,
@@ -443,7 +443,7 @@ public final class ScriptedCluster {
             }
         }
 
-        private TransitionReason takeOverReason(Host previous) {
+        private TransitionReason takeoverReason(Host previous) {
             return reaches(previous) || heard.get(previous.name()).shutDownAt().isPresent()
                     ? TransitionReason.MASTER_RESIGNED
                     : TransitionReason.MASTER_DOWN;
@@ -565,7 +565,7 @@ public final class ScriptedCluster {
                             0,
                             0,
                             Map.of(),
-                            strayAdverts ? List.of(stranger) : List.of(),
+                            strayAdvertisements ? List.of(stranger) : List.of(),
                             List.of(),
                             0,
                             Optional.empty(),

@@ -112,7 +112,7 @@ public final class ScriptedSwarm {
                     Optional.of(new Endpoint(address, Endpoint.SWARM_PORT)),
                     Optional.of(isOnline() ? Reachability.REACHABLE : Reachability.UNREACHABLE),
                     equals(leader));
-            boolean labelled = (drained || paused) && !drainedByUser;
+            boolean labeled = (drained || paused) && !drainedByUser;
             return new SwarmNode(
                     id(),
                     Optional.of(name),
@@ -124,7 +124,7 @@ public final class ScriptedSwarm {
                     Set.of(),
                     Optional.of(manager).filter(_ -> voter),
                     new SwarmNode.Traits(
-                            labelled
+                            labeled
                                     ? Map.of("node.labels." + (drained ? SwarmNode.DRAINED : SwarmNode.PAUSED), "true")
                                     : Map.of(),
                             Placements.Resources.ZERO));

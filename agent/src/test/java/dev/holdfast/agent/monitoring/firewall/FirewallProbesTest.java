@@ -9,7 +9,7 @@ import dev.holdfast.keepalived.ConfigLoader;
 import dev.holdfast.swarm.core.cluster.ClusterFacts;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
-import dev.holdfast.vrrp.engine.advert.NetworkScan;
+import dev.holdfast.vrrp.engine.advertisement.NetworkScan;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -72,7 +72,7 @@ class FirewallProbesTest {
     @Test
     void reportSurvivesJsonRoundTrip() throws IOException {
         List<FirewallProbes.LostPacket> lost = Stream.of(
-                        RequiredTraffic.ofAdverts(Fixtures.spec("VI_1", 51, 100)),
+                        RequiredTraffic.ofAdvertisements(Fixtures.spec("VI_1", 51, 100)),
                         RequiredTraffic.udp("overlay", ClusterFacts.DEFAULT_OVERLAY_PORT)
                                 .withLarge(true))
                 .map(traffic -> new FirewallProbes.LostPacket(

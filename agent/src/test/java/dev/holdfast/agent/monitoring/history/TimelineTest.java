@@ -131,7 +131,7 @@ class TimelineTest {
     }
 
     @Test
-    void showsFailedCheckBeforeTakeOver() {
+    void showsFailedCheckBeforeFailover() {
         takeOnB(TransitionReason.MASTER_RESIGNED);
         releaseOnA(TransitionReason.TRACKER_FAILED, Duration.ZERO, "nginx");
 
@@ -139,7 +139,7 @@ class TimelineTest {
     }
 
     @Test
-    void showsReleaseWithoutTakeOverAfterPartition() {
+    void showsReleaseWithoutFailoverAfterPartition() {
         releaseOnA(TransitionReason.HIGHER_PRIORITY, Duration.ZERO);
 
         assertHistory("a yielded 10.0.0.70 to b.");

@@ -49,7 +49,7 @@ class ClusterFindingsTest {
                 .put("since", NOW.minusSeconds(60).toString())
                 .put("vrid", 51)
                 .put("version", 2)
-                .put("advertIntervalMillis", 1000)
+                .put("advertisementIntervalMillis", 1000)
                 .put("priority", priority)
                 .put("effectivePriority", priority)
                 .putArray("addresses")

@@ -100,7 +100,7 @@ class HostFindingsTest {
     }
 
     @Test
-    void suggestsHandOverOnlyOnMasterWhenDockerIsDown() {
+    void suggestsHandoverOnlyOnMasterWhenDockerIsDown() {
         World healthy = WorldFixtures.inState(SwarmState.HAS_LEADER);
         World dockerDown = WorldFixtures.afterFailedPolls(healthy, ConnectionFault.NOT_RUNNING, /* seconds= */ 0);
 
@@ -150,8 +150,8 @@ class HostFindingsTest {
                 /* masterPriority= */ 100,
                 spec.addresses(),
                 /* faults= */ List.of(),
-                /* advertsSent= */ 8,
-                /* advertsReceived= */ 0,
+                /* advertisementsSent= */ 8,
+                /* advertisementsReceived= */ 0,
                 /* resignationsSent= */ 0,
                 /* resignationsReceived= */ 0,
                 Map.of(reason, 8L),

@@ -130,15 +130,16 @@ final class SampleReports {
                 InstanceReport.TransportMode.UNICAST,
                 /* trackInterface= */ true,
                 /* preempt= */ true,
-                /* downTimerAdverts= */ 3,
-                /* advertIntervalMillis= */ 1000,
+                /* downTimerAdvertisements= */ 3,
+                /* advertisementIntervalMillis= */ 1000,
                 Optional.of(new InstanceReport.Mac("vrrp.51", "00:00:5e:00:01:33")));
         var vips = new InstanceReport.VirtualAddresses(
                 List.of("10.0.0.70/24"),
                 List.of("10.0.0.71/24"),
                 List.of("10.0.0.70/24", "10.0.0.71/24"),
                 List.of(new InstanceReport.Conflict("10.0.0.70", "02:00:00:00:00:07", TIME)));
-        var adverts = new InstanceReport.Adverts(/* advertsSent= */ 12, /* advertsReceived= */ 34, Map.of("ttl", 5L));
+        var advertisements = new InstanceReport.Advertisements(
+                /* advertisementsSent= */ 12, /* advertisementsReceived= */ 34, Map.of("ttl", 5L));
 
         var tracker = new InstanceReport.Tracker(
                 "api",
@@ -158,7 +159,7 @@ final class SampleReports {
                 vips,
                 Optional.of(new InstanceReport.Master("10.0.0.1", 90)),
                 List.of("script api"),
-                adverts,
+                advertisements,
                 Map.of(VrrpState.MASTER, 4L),
                 List.of(tracker));
     }

@@ -57,8 +57,8 @@ class WhatIfTest {
         String json = """
                     {"address": "10.0.0.%1$d", "status": {"node": "%2$s",
                      "interfaces": {"eth0": ["10.0.0.%1$d/24"], "eth1": ["10.0.1.%1$d/24"]},
-                     "instances": [{"name": "VI_1", "state": "%3$s", "interface": "eth0", "version": 2, "preempt": true, "trackInterface": true, "downTimerAdverts": 3,
-                       "advertIntervalMillis": 1000, "effectivePriority": %4$d, "addresses": ["10.0.0.70/24"]}],
+                     "instances": [{"name": "VI_1", "state": "%3$s", "interface": "eth0", "version": 2, "preempt": true, "trackInterface": true, "downTimerAdvertisements": 3,
+                       "advertisementIntervalMillis": 1000, "effectivePriority": %4$d, "addresses": ["10.0.0.70/24"]}],
                      "peers": {"configured": 3},
                      "swarm": {"witnesses": [{"name": "gateway", "address": "10.0.1.254", "answers": true}],
                     "enabled": true, "state": "HAS_LEADER", "policy": "guarded", "nodeId": "id-%2$s", "managers": [
@@ -202,7 +202,7 @@ class WhatIfTest {
     }
 
     @Test
-    void warnsThatForecastMayBeWrongWhileAdvertsAreRejected() {
+    void warnsThatForecastMayBeWrongWhileAdvertisementsAreRejected() {
         assertThat(text(lose("a"))).doesNotContain("may be wrong");
         cluster.withArray("/agents/0/status/problems").addObject().put("code", "advertisements-rejected");
 

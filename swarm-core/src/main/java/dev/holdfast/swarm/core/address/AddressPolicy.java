@@ -182,7 +182,7 @@ public final class AddressPolicy {
         return new Assessment(
                 Fitness.UNPROVEN,
                 /* explanation= */ "",
-                /* lastHandOver= */ Optional.empty(),
+                /* lastHandover= */ Optional.empty(),
                 /* lastClaimed= */ Optional.empty(),
                 PortRanking.initialState(world.now()));
     }
@@ -213,12 +213,12 @@ public final class AddressPolicy {
                 .or(() -> rateByGossip(router))
                 .or(() -> rateByOverlayPackets(router, relevantPorts.orElse(List.of()), lastClaimed.isPresent()))
                 .orElseGet(() -> rateByPorts(router, portStatus));
-        // The agent starts a handover whenever lastHandOver changes.
-        Optional<Timestamp> lastHandOver = previousAssessment.lastHandOver();
+        // The agent starts a handover whenever lastHandover changes.
+        Optional<Timestamp> lastHandover = previousAssessment.lastHandover();
         if (isHandoverDue(router, verdict, previousAssessment)) {
-            lastHandOver = Optional.of(world.now());
+            lastHandover = Optional.of(world.now());
         }
-        return new Assessment(verdict.fitness(), verdict.explanation(), lastHandOver, lastClaimed, portStatus);
+        return new Assessment(verdict.fitness(), verdict.explanation(), lastHandover, lastClaimed, portStatus);
     }
 
     private boolean isClaimedOnPeer(Router router) {
@@ -232,8 +232,8 @@ public final class AddressPolicy {
             return false;
         }
         boolean fitnessChanged = verdict.fitness() != previous.fitness();
-        boolean handedOverRecently = previous.lastHandOver().isPresent()
-                && previous.lastHandOver().get().isYoungerThan(HANDOVER_INTERVAL, world.now());
+        boolean handedOverRecently = previous.lastHandover().isPresent()
+                && previous.lastHandover().get().isYoungerThan(HANDOVER_INTERVAL, world.now());
         return fitnessChanged || !handedOverRecently;
     }
 

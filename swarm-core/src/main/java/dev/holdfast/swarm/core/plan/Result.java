@@ -12,7 +12,7 @@ public enum Result implements LabeledEnum {
      * The operation was not executed, typically because the safety checks failed when they were repeated right before
      * it.
      */
-    CANCELLED,
+    CANCELED,
     /** The agent stopped during the operation, and Docker's state has not shown whether it took effect. */
     UNKNOWN,
     /** The agent stopped during the operation, and Docker's state shows that it was not completed. */

@@ -138,7 +138,7 @@ public enum Reason implements LabeledEnum {
     /** The policy is {@link HealMode#MANUAL}, so a forced recovery waits for an operator. */
     POLICY_MANUAL("the policy is manual, so a forced recovery waits for holdfast heal now"),
     /** A reload of the configuration has canceled an operator's recovery request. */
-    OPERATOR_REQUEST_CANCELLED("the configuration or the policy changed after the recovery was requested"),
+    OPERATOR_REQUEST_CANCELED("the configuration or the policy changed after the recovery was requested"),
 
     // Recovery of services and networks after a forced recovery.
 

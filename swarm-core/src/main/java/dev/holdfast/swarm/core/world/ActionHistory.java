@@ -66,7 +66,7 @@ public record ActionHistory(List<Entry> entries) {
 
         /** Returns whether the attempt has ended without being canceled, so that it may have changed something. */
         public boolean wasExecuted() {
-            return result != Result.RUNNING && result != Result.CANCELLED;
+            return result != Result.RUNNING && result != Result.CANCELED;
         }
 
         /** Returns whether the operation is known to have worked. Only then may a destructive step build on it. */
@@ -232,7 +232,7 @@ public record ActionHistory(List<Entry> entries) {
         boolean retriesSooner = action.step() == Action.Step.CONTINUES && base.compareTo(BACKOFF_AFTER_CANCEL) < 0;
         return switch (attempts.getFirst().result()) {
             case FAILURE -> base.multipliedBy(1L << Math.min(consecutiveFailures - 1, MAX_DOUBLINGS));
-            case CANCELLED -> retriesSooner ? base : BACKOFF_AFTER_CANCEL;
+            case CANCELED -> retriesSooner ? base : BACKOFF_AFTER_CANCEL;
             case RUNNING, SUCCESS, UNKNOWN, INCOMPLETE -> Duration.ZERO;
         };
     }

@@ -43,13 +43,13 @@ public record AddressTracking(
      * The assessment of this host for one VIP.
      *
      * @param explanation the reason for the fitness, for display only
-     * @param lastHandOver when this host last decided to hand the VIP over
+     * @param lastHandover when this host last decided to hand the VIP over
      * @param lastClaimed when a container on any host last claimed the VIP; empty if none has done so recently
      */
     public record Assessment(
             Fitness fitness,
             String explanation,
-            Optional<Timestamp> lastHandOver,
+            Optional<Timestamp> lastHandover,
             Optional<Timestamp> lastClaimed,
             PortStatus portStatus) {}
 

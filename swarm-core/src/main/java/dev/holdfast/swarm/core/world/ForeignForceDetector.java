@@ -76,7 +76,7 @@ final class ForeignForceDetector {
         return ownForceNotYetObserved
                 || world.history().entries().stream()
                         .anyMatch(entry -> entry.action() == Action.FORCE
-                                && entry.result() != Result.CANCELLED
+                                && entry.result() != Result.CANCELED
                                 && entry.endedAt().isYoungerThan(OWN_FORCE_WINDOW, world.now()));
     }
 }

@@ -99,11 +99,11 @@ public record KnownPeers(
             return new Peer(report, reportedAt, Optional.of(now), handedOverAt, dockerDownSince);
         }
 
-        public Peer withoutHandOver() {
+        public Peer withoutHandover() {
             return new Peer(report, reportedAt, shutDownAt, Optional.empty(), dockerDownSince);
         }
 
-        public Peer withHandOver(Timestamp now) {
+        public Peer withHandover(Timestamp now) {
             return new Peer(report, reportedAt, shutDownAt, Optional.of(now), dockerDownSince);
         }
 

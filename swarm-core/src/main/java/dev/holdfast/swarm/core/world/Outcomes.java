@@ -76,7 +76,7 @@ public final class Outcomes {
      */
     private static Result inferForceResult(ActionHistory.Entry entry, Operation.Force force, World world) {
         boolean forcedAgain = world.history().after(entry).entries().stream()
-                .anyMatch(later -> later.action() == Action.FORCE && later.result() != Result.CANCELLED);
+                .anyMatch(later -> later.action() == Action.FORCE && later.result() != Result.CANCELED);
         if (forcedAgain || !force.nodeId().equals(world.nodeId())) {
             return entry.result();
         }

@@ -145,8 +145,9 @@ public record ProbeHistory(
     }
 
     private ProbeHistory withOneWayPartition(OneWayPartition.UnreachableRouters routers, Timestamp at) {
-        boolean advertsArriveNow = !routers.advertising().isEmpty();
-        return new ProbeHistory(managers, provenDetours, Optional.of(at), partitionFoundByThisRun || advertsArriveNow);
+        boolean advertisementsArriveNow = !routers.advertising().isEmpty();
+        return new ProbeHistory(
+                managers, provenDetours, Optional.of(at), partitionFoundByThisRun || advertisementsArriveNow);
     }
 
     private ProbeHistory withDetourIfProven(ProbeResult probe) {

@@ -446,13 +446,13 @@ class AddressPolicyTest {
         runOnlyProxyOnB();
         b.role = ElectionRole.OUT;
         runSeconds(STEADY_STATE_SECONDS);
-        assertThat(a.assessment().lastHandOver()).isEmpty();
+        assertThat(a.assessment().lastHandover()).isEmpty();
 
         b.role = ElectionRole.STANDBY;
 
         // Within each round, host a runs before host b, so it sees the change one round later.
         assertThat(runSeconds(2)).containsExactly(OUTDONE, FIT, OUTDONE);
-        assertThat(a.assessment().lastHandOver()).isPresent();
+        assertThat(a.assessment().lastHandover()).isPresent();
     }
 
     @Test
@@ -461,11 +461,11 @@ class AddressPolicyTest {
         stoppedAgents.add(b);
         nodes.forEach(node -> node.builder.receiveShutdown(b.name));
         runSeconds(10);
-        assertThat(a.assessment().lastHandOver()).isEmpty();
+        assertThat(a.assessment().lastHandover()).isEmpty();
 
         stoppedAgents.clear();
         runSeconds(1);
-        assertThat(a.assessment().lastHandOver()).isPresent();
+        assertThat(a.assessment().lastHandover()).isPresent();
     }
 
     @Test
@@ -477,11 +477,11 @@ class AddressPolicyTest {
         runSeconds(PROPAGATION_SECONDS);
         b.role = ElectionRole.STANDBY;
         runSeconds(PROPAGATION_SECONDS);
-        assertThat(a.assessment().lastHandOver()).isEmpty();
+        assertThat(a.assessment().lastHandover()).isEmpty();
 
         probesPending = false;
         runSeconds(2);
-        assertThat(a.assessment().lastHandOver()).isPresent();
+        assertThat(a.assessment().lastHandover()).isPresent();
     }
 
     @Test
@@ -492,11 +492,11 @@ class AddressPolicyTest {
         runSeconds(PROPAGATION_SECONDS);
         a.role = ElectionRole.HOLDER;
         runSeconds(PROPAGATION_SECONDS);
-        assertThat(a.assessment().lastHandOver()).isEmpty();
+        assertThat(a.assessment().lastHandover()).isEmpty();
 
         probesPending = false;
         runSeconds(2);
-        assertThat(a.assessment().lastHandOver()).isPresent();
+        assertThat(a.assessment().lastHandover()).isPresent();
     }
 
     @Test
@@ -557,7 +557,7 @@ class AddressPolicyTest {
                 webTaskOn("m2").desired(TaskState.SHUTDOWN).build(),
                 webTaskOn("m3").build());
         assertThat(runSeconds(1)).containsExactly(FIT, OUTDONE, FIT);
-        assertThat(b.assessment().lastHandOver()).isPresent();
+        assertThat(b.assessment().lastHandover()).isPresent();
     }
 
     @Test
@@ -571,7 +571,7 @@ class AddressPolicyTest {
 
         runSeconds(STEADY_STATE_SECONDS);
 
-        assertThat(b.assessment().lastHandOver()).isEmpty();
+        assertThat(b.assessment().lastHandover()).isEmpty();
     }
 
     @Test
@@ -623,7 +623,7 @@ class AddressPolicyTest {
         a.openPorts = NO_PORTS;
         runSeconds(DOWNGRADE_SECONDS);
         assertThat(a.fitness()).isEqualTo(OUTDONE);
-        assertThat(a.assessment().lastHandOver()).isPresent();
+        assertThat(a.assessment().lastHandover()).isPresent();
     }
 
     @Test
@@ -682,7 +682,7 @@ class AddressPolicyTest {
         claimVipOnAllHosts(addressKind);
         a.setContainers(webContainer(/* taskId= */ "a", state));
         assertThat(runSeconds(1)).containsExactly(expected, FIT, FIT);
-        assertThat(a.assessment().lastHandOver().isPresent()).isEqualTo(expected == OUTDONE);
+        assertThat(a.assessment().lastHandover().isPresent()).isEqualTo(expected == OUTDONE);
     }
 
     @ParameterizedTest
@@ -700,7 +700,7 @@ class AddressPolicyTest {
         a.openPorts = NO_PORTS;
         b.builder.stub(new Query.ListClaimants(), new ApiReply.Failed<>(ConnectionFault.NOT_RUNNING, ""));
         assertThat(runSeconds(WARNING_SECONDS)).containsExactly(OUTDONE, OUTDONE, FIT);
-        assertThat(a.assessment().lastHandOver()).isPresent();
+        assertThat(a.assessment().lastHandover()).isPresent();
         assertThat(a.findings()).containsExactly(FindingCode.PORTS_UNREACHABLE);
     }
 
@@ -716,7 +716,7 @@ class AddressPolicyTest {
         assertThat(AddressPolicy.evaluate(a.builder.world())
                         .assessments()
                         .get(VIP)
-                        .lastHandOver())
+                        .lastHandover())
                 .isPresent();
     }
 
@@ -731,7 +731,7 @@ class AddressPolicyTest {
                 .build();
         deployWeb(ServiceBuilder.GLOBAL, /* ingress= */ false, Map.of(SwarmService.CLAIM_KEY, VIP), stopping);
         assertThat(runSeconds(1)).containsExactly(FIT, OUTDONE, FIT);
-        assertThat(b.assessment().lastHandOver()).isPresent();
+        assertThat(b.assessment().lastHandover()).isPresent();
         List<String> holders = List.of("b");
         List<String> readyHosts = List.of("a", "c");
         assertThat(ServiceAddress.listAll(c.builder.world()))
@@ -1166,7 +1166,7 @@ class AddressPolicyTest {
             c.openPorts = NO_PORTS;
 
             assertThat(runSeconds(STEADY_STATE_SECONDS)).containsExactly(FIT, OUTDONE, OUTDONE);
-            assertThat(a.assessment().lastHandOver()).isEmpty();
+            assertThat(a.assessment().lastHandover()).isEmpty();
         }
 
         @ParameterizedTest

@@ -98,7 +98,7 @@ class PinsTest {
             SUCCESS,               pin db on host3
             UNKNOWN,               pin db on host3
             FAILURE,               pin db on host3
-            CANCELLED,             ''
+            CANCELED,             ''
             """)
     void pinsAfterForceEvenAfterAgentRestartAndInObserveMode(Result result, String expectedPlan) {
         swarm.loseLeader().force(result);

@@ -37,8 +37,8 @@ class AgentReportFactoryTest {
     }
 
     @Test
-    void doesNotAnnounceCancelledAction() {
-        builder.recordAction(RESTART, Result.CANCELLED);
+    void doesNotAnnounceCanceledAction() {
+        builder.recordAction(RESTART, Result.CANCELED);
 
         assertThat(announcedAction()).isEmpty();
     }

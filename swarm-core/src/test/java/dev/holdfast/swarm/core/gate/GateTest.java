@@ -188,7 +188,7 @@ class GateTest {
                         proposing(REMOVE),
                         "wait backoff",
                         builder ->
-                                builder.recordAction(REMOVE, Result.CANCELLED).runSeconds(CANCEL_BACKOFF_SECONDS - 1)),
+                                builder.recordAction(REMOVE, Result.CANCELED).runSeconds(CANCEL_BACKOFF_SECONDS - 1)),
                 new Row(
                         "refuses when the journal is not writable",
                         Check.JOURNAL,

@@ -578,7 +578,7 @@ class RejoinRuleTest {
     }
 
     @Test
-    void doesNotJoinAfterObserveModeCancelledLeave() {
+    void doesNotJoinAfterObserveModeCanceledLeave() {
         givenNode(SwarmState.WORKER, Kind.MANAGER_NOT_IN_RAFT);
         builder.runSeconds(GRACE_SECONDS).stub(new Query.GetPeerReport("a2"), Optional.empty());
         execute(Decision.LEAVE_OUTSIDE_RAFT, Result.RUNNING);
@@ -588,7 +588,7 @@ class RejoinRuleTest {
         // The leave is canceled, so if the node is in no Swarm afterwards, an operator has taken it out.
         ActionHistory.Entry leave = builder.world().history().running().orElseThrow();
         builder.apply(new Observation.ActionRecorded(
-                leave.end(Result.CANCELLED, "", builder.world().now())));
+                leave.end(Result.CANCELED, "", builder.world().now())));
         setDockerStateWithoutNodeId(SwarmState.INACTIVE);
         assertThat(decideAfterSeconds(20)).isEqualTo(Decision.STAY_OUT_ON_PURPOSE);
     }

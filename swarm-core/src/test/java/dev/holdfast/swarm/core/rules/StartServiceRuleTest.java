@@ -322,8 +322,8 @@ class StartServiceRuleTest {
     }
 
     @Test
-    void doesNotStartServiceIfForceWasCancelled() {
-        host.force(Result.CANCELLED);
+    void doesNotStartServiceIfForceWasCanceled() {
+        host.force(Result.CANCELED);
         letOriginalTaskExitWithZero();
 
         restartAgentAndRun();

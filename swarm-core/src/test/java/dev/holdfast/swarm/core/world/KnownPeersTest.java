@@ -61,12 +61,12 @@ class KnownPeersTest {
     }
 
     @Test
-    void treatsHandOverAsPlannedUntilItExpiresOrIsUndone() {
-        KnownPeers.Peer peer = HEALTHY_PEER.withHandOver(START);
+    void treatsHandoverAsPlannedUntilItExpiresOrIsUndone() {
+        KnownPeers.Peer peer = HEALTHY_PEER.withHandover(START);
         Timestamp unrelatedLeaderLoss = START.plus(MAX_SHUTDOWN_TIME.plusMinutes(1));
         assertThat(plannedOutage(peer, START)).contains("has handed over its VIP");
         assertThat(peer.describePlannedOutage(unrelatedLeaderLoss, START)).isEmpty();
-        assertThat(plannedOutage(peer.withoutHandOver(), START)).isEmpty();
+        assertThat(plannedOutage(peer.withoutHandover(), START)).isEmpty();
     }
 
     @Test

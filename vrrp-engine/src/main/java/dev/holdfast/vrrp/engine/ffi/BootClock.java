@@ -8,7 +8,7 @@ import java.lang.foreign.MemorySegment;
 
 /**
  * CLOCK_BOOTTIME, clock_gettime(2): like {@link System#nanoTime}, but it keeps running while the host is suspended. After a resume, a MASTER must see
- * that its advert is overdue.
+ * that its advertisement is overdue.
  */
 public final class BootClock {
     /** The id of CLOCK_BOOTTIME, also for timerfd_create(2). */

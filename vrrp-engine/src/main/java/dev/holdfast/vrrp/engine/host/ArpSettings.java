@@ -10,7 +10,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Stops the parent interface of a virtual MAC from using the virtual addresses in ARP, and restores its settings after
- * the last virtual MAC is gone. By default Linux uses all addresses of the host in ARP on every link. Neighbours would
+ * the last virtual MAC is gone. By default Linux uses all addresses of the host in ARP on every link. Neighbors would
  * then learn the parent's MAC for an address on the macvlan.
  */
 public final class ArpSettings {

@@ -9,7 +9,7 @@ public interface HostServices {
     /** Makes system calls. */
     Libc libc();
 
-    /** The queued adverts. */
+    /** The queued advertisements. */
     SendBatch outbox();
 
     /** The current links and addresses. */

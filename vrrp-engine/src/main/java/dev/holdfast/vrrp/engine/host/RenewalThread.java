@@ -10,7 +10,7 @@ import java.util.function.ToIntFunction;
 
 /**
  * Renews address lifetimes on a thread of its own. The kernel changes all network settings under one lock, and others
- * may hold it for seconds: a driver that resets its card, a thousand links that are removed. Adverts must not wait for
+ * may hold it for seconds: a driver that resets its card, a thousand links that are removed. Advertisements must not wait for
  * that. Use it only on the event loop.
  */
 public final class RenewalThread implements AutoCloseable {

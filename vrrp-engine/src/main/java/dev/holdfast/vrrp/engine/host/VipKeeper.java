@@ -35,7 +35,7 @@ public final class VipKeeper implements AddressInstaller.Devices {
     /** Whether the last renewal came after the addresses had expired. */
     private boolean renewedLate;
 
-    /** The MACs of their interfaces, as announced to the neighbours. */
+    /** The MACs of their interfaces, as announced to the neighbors. */
     private List<Long> macs = List.of();
 
     /** The link that they were last added to. They are still there if it was renamed. */
@@ -195,7 +195,7 @@ public final class VipKeeper implements AddressInstaller.Devices {
         }
         if (master) {
             if (now < repairs.nextAtNanos()) {
-                // A program that keeps removing the address must not delay the adverts.
+                // A program that keeps removing the address must not delay the advertisements.
                 retryAtNanos = repairs.nextAtNanos();
                 return false;
             }

@@ -36,15 +36,17 @@ final class VipLifetime {
     }
 
     /**
-     * Renews after a third of the lifetime. With fast adverts it waits longer, up to two thirds, as long as three Master_Down_Intervals remain. A
+     * Renews after a third of the lifetime. With fast advertisements it waits longer, up to two thirds, as long as three Master_Down_Intervals remain. A
      * MASTER that is late by one has lost its role anyway.
      */
     private static long renewAfterNanos(InstanceSpec spec) {
         long lifetimeNanos = spec.vipLifetime().toNanos();
         long masterDownNanos = TimerMath.masterDownNanos(
-                        spec.version(), spec.priority(), spec.advertInterval().toNanos())
-                + (spec.downTimerAdverts() - RouterSettings.DEFAULT_DOWN_TIMER_ADVERTS)
-                        * spec.advertInterval().toNanos();
+                        spec.version(),
+                        spec.priority(),
+                        spec.advertisementInterval().toNanos())
+                + (spec.downTimerAdvertisements() - RouterSettings.DEFAULT_DOWN_TIMER_ADVERTISEMENTS)
+                        * spec.advertisementInterval().toNanos();
         return Math.clamp(lifetimeNanos - 3 * masterDownNanos, lifetimeNanos / 3, lifetimeNanos * 2 / 3);
     }
 }

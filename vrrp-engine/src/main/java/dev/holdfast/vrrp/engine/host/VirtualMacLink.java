@@ -25,8 +25,8 @@ import org.slf4j.LoggerFactory;
  * The macvlan that carries an instance's virtual MAC. It exists as long as the instance and its interface do. It is up
  * only while the instance is MASTER, so a BACKUP neither answers for the MAC nor makes a switch learn the wrong port.
  *
- * <p>Adverts are received on the parent interface. This needs bridge mode: a private macvlan consumes all multicast
- * from hosts with the same MAC, including the adverts of another MASTER.
+ * <p>Advertisements are received on the parent interface. This needs bridge mode: a private macvlan consumes all multicast
+ * from hosts with the same MAC, including the advertisements of another MASTER.
  */
 public final class VirtualMacLink {
     private static final Logger LOG = LoggerFactory.getLogger(VirtualMacLink.class);
@@ -66,7 +66,7 @@ public final class VirtualMacLink {
         return ifindex;
     }
 
-    /** The socket for sending adverts; null while there is none, or if they use the parent interface. */
+    /** The socket for sending advertisements; null while there is none, or if they use the parent interface. */
     public @Nullable RawSocket socket() {
         return socket;
     }

@@ -39,7 +39,7 @@ public final class DeadlineQueue {
 
     /**
      * The time limit per pass for entries that can wait. The rest runs after everything that is due by then, so
-     * hundreds of take-overs don't delay the adverts of the first new MASTERs. It is below the shortest advertisement
+     * hundreds of failovers don't delay the advertisements of the first new MASTERs. It is below the shortest advertisement
      * interval, because a BACKUP that is later than that restarts its timer.
      */
     static final long PASS_LIMIT_NANOS = 8_000_000;

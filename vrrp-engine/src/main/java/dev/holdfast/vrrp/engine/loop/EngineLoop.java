@@ -38,9 +38,9 @@ public final class EngineLoop implements DescriptorWatcher {
     private static final long STOP_LIMIT_SECONDS = 5;
 
     /**
-     * The loop wakes up this long before a precise deadline, and then spins on the clock. Otherwise every take-over would be late: by 50 to 150 us
-     * for the interrupt, the scheduler and epoll_wait. Spinning is rare, because each advert moves a BACKUP's deadline. It comes this close only
-     * before a take-over.
+     * The loop wakes up this long before a precise deadline, and then spins on the clock. Otherwise every failover would be late: by 50 to 150 us
+     * for the interrupt, the scheduler and epoll_wait. Spinning is rare, because each advertisement moves a BACKUP's deadline. It comes this close only
+     * before a failover.
      */
     private static final long LEAD_NANOS = 1_000_000;
 
@@ -55,7 +55,7 @@ public final class EngineLoop implements DescriptorWatcher {
      * @throws EngineException if epoll can't be used here
      */
     public EngineLoop(ThreadFactory threads) {
-        // Netty also uses the JDK's linker, whose classes two threads should not initialise at once.
+        // Netty also uses the JDK's linker, whose classes two threads should not initialize at once.
         Libc.load();
         if (!Epoll.isAvailable()) {
             throw new EngineException(

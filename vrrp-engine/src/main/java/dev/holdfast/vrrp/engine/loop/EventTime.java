@@ -33,7 +33,7 @@ public final class EventTime {
     /** By the wall clock as it is set now. */
     public Instant onWallClock() {
         Instant exact = wall.instant().minusNanos(monotonic.getAsLong() - nanos);
-        // Not Duration.abs(): it initialises BigDecimal, which stalled the event loop for up to 70 ms.
+        // Not Duration.abs(): it initializes BigDecimal, which stalled the event loop for up to 70 ms.
         if (Math.abs(Duration.between(shown, exact).toMillis()) >= STEP.toMillis()) {
             shown = exact;
         }

@@ -5,7 +5,7 @@ package dev.holdfast.vrrp.engine.loop;
  * reading them. Lasting traffic is still seen between the pauses. Use it only on the event loop.
  */
 public final class FloodLimiter extends DeadlineQueue.Entry {
-    /** Several times what 255 instances announce at a take-over. */
+    /** Several times what 255 instances announce at a failover. */
     public static final int MAX_PER_SECOND = 4096;
 
     static final long BLOCK_NANOS = 2_000_000_000L;

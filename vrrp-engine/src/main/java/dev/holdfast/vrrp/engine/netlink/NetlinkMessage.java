@@ -34,7 +34,7 @@ public sealed interface NetlinkMessage {
      *
      * @param sequence the request's number
      * @param result 0 for success, else -errno
-     * @param text the kernel's own words (extended acknowledgement); may be empty
+     * @param text the kernel's own words (extended acknowledgment); may be empty
      */
     record Answer(int sequence, int result, String text) implements NetlinkMessage {}
 

@@ -12,7 +12,7 @@ import java.lang.foreign.MemorySegment;
 import org.jspecify.annotations.Nullable;
 
 /** The IPv4 socket. Sent and received data include the IP header, raw(7). */
-sealed class Ipv4Socket extends RawSocket permits OwnerAdvertSocket {
+sealed class Ipv4Socket extends RawSocket permits OwnerAdvertisementSocket {
     private final Ipv4Header header = new Ipv4Header();
     private final Layouts.Inbox inbox = new Layouts.Inbox(arena, buffer);
 

@@ -28,7 +28,7 @@ public abstract sealed class RawSocket implements ReceivedDatagram, AutoCloseabl
     private static final int RECEIVE_BUFFER = 1024 * 1024;
 
     /**
-     * Adverts that wait for a dead peer's MAC count against the socket, up to 208 KiB for each peer (unres_qlen_bytes).
+     * Advertisements that wait for a dead peer's MAC count against the socket, up to 208 KiB for each peer (unres_qlen_bytes).
      * That is the whole default buffer. This limit leaves room beside dozens of dead peers, and reserves no memory.
      */
     private static final int SEND_BUFFER = 8 * 1024 * 1024;
@@ -92,13 +92,13 @@ public abstract sealed class RawSocket implements ReceivedDatagram, AutoCloseabl
     }
 
     /**
-     * Opens a receive-only socket for IPv4 adverts whose source is an address of this host. The kernel drops them before a raw socket sees them.
+     * Opens a receive-only socket for IPv4 advertisements whose source is an address of this host. The kernel drops them before a raw socket sees them.
      *
      * @param sources the addresses
      * @throws SystemCallException if the kernel refuses; nothing stays open then
      */
     public static RawSocket openForLocalSources(Libc libc, int ifindex, Collection<IpAddress> sources) {
-        RawSocket socket = new OwnerAdvertSocket(libc, ifindex, sources);
+        RawSocket socket = new OwnerAdvertisementSocket(libc, ifindex, sources);
         try {
             SystemCallException.check("cannot open a packet socket for advertisements", socket.fd);
             socket.configure();
@@ -165,7 +165,7 @@ public abstract sealed class RawSocket implements ReceivedDatagram, AutoCloseabl
      * @param blockedSenders blocked senders
      */
     public final void hear(int @Nullable [] virtualRouterIds, Collection<IpAddress> blockedSenders) {
-        Bpf.attach(libc, fd, AdvertBpfFilter.program(loadVirtualRouterId(), virtualRouterIds, blockedSenders));
+        Bpf.attach(libc, fd, AdvertisementBpfFilter.program(loadVirtualRouterId(), virtualRouterIds, blockedSenders));
     }
 
     /** The BPF instructions that load the virtual router id, from where the family's sockets see a packet. */
@@ -204,7 +204,7 @@ public abstract sealed class RawSocket implements ReceivedDatagram, AutoCloseabl
         if (age <= 0 || age >= MAX_TIMESTAMP_AGE_NANOS) {
             return now;
         }
-        // Read the clock again: with the caller's older time the arrival would be too early, and so would a take-over.
+        // Read the clock again: with the caller's older time the arrival would be too early, and so would a failover.
         // The wall clock is read first, so any error makes the result later.
         return Math.min(now, BootClock.nanos() - age);
     }

@@ -3,22 +3,22 @@ package dev.holdfast.vrrp.engine.spec;
 import java.time.Duration;
 
 /**
- * How an instance announces its addresses while it is MASTER: by gratuitous ARP and by unsolicited neighbour
+ * How an instance announces its addresses while it is MASTER: by gratuitous ARP and by unsolicited neighbor
  * advertisements. A burst announces each address {@code repeat} times.
  *
  * @param repeat how often a burst announces it after the role was taken, 1..1000; keepalived's {@code
  *     garp_master_repeat}
- * @param delay from that burst to a second one, for neighbours that missed the first (a switch port that was still
+ * @param delay from that burst to a second one, for neighbors that missed the first (a switch port that was still
  *     learning, a host that booted); 0: no second one; {@code garp_master_delay}
  * @param spacing between two of a burst, so that a short outage doesn't lose them all; 0: all at once, as in keepalived
- * @param lowerPriorityRepeat the same as {@code repeat} after the advert of another MASTER that loses against this one,
+ * @param lowerPriorityRepeat the same as {@code repeat} after the advertisement of another MASTER that loses against this one,
  *     0..1000; 0: not at all; {@code garp_lower_prio_repeat}
  * @param lowerPriorityDelay from that burst to a second one; {@code garp_lower_prio_delay}
  * @param refresh how long after the last announcement they are announced again; 0: not at all; {@code
  *     garp_master_refresh}
  * @param refreshRepeat how often that announces it, 1..1000; {@code garp_master_refresh_repeat}
  * @param arpInterval the least time between two gratuitous ARPs on one interface; {@code vrrp_garp_interval}
- * @param naInterval the least time between two neighbour advertisements on one interface; {@code vrrp_gna_interval}
+ * @param naInterval the least time between two neighbor advertisements on one interface; {@code vrrp_gna_interval}
  */
 public record AnnounceSpec(
         int repeat,
@@ -42,7 +42,7 @@ public record AnnounceSpec(
     /**
      * The defaults of keepalived, with two differences. A burst is spread over half a second. And a refresh is sent
      * every second: after a network split, the winning MASTER may never hear the other one, whose MAC would then stay
-     * in the neighbours' caches.
+     * in the neighbors' caches.
      */
     public static final AnnounceSpec DEFAULT = new AnnounceSpec(
             5,

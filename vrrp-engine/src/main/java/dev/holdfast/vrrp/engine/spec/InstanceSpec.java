@@ -18,18 +18,18 @@ import org.jspecify.annotations.Nullable;
  * One VRRP instance as configured. The engine compares specs to see what a reload changed.
  *
  * @param name unique among the instances of this host
- * @param interfaceName the network interface that adverts use and that holds the addresses; it may appear later
+ * @param interfaceName the network interface that advertisements use and that holds the addresses; it may appear later
  * @param virtualRouterId 1..255
  * @param version the protocol's version; IPv6 implies 3
- * @param family the family of the adverts and of the advertised addresses
+ * @param family the family of the advertisements and of the advertised addresses
  * @param priority 1..255; 255 is the owner of the addresses
- * @param advertInterval version 2: whole seconds 1..255; version 3: 10 ms..40.95 s in steps of 10 ms
- * @param downTimerAdverts after how many missed adverts, and the skew, a BACKUP takes over, 1..100
+ * @param advertisementInterval version 2: whole seconds 1..255; version 3: 10 ms..40.95 s in steps of 10 ms
+ * @param downTimerAdvertisements after how many missed advertisements, and the skew, a BACKUP takes over, 1..100
  * @param initialState BACKUP or MASTER; MASTER marks the preferred holder, which always preempts, without a delay. With
  *     either value, every router except the owner starts as BACKUP
  * @param preempt whether a higher priority takes the role from a running MASTER
  * @param preemptDelay how long to wait before that, 0..1000 s
- * @param addresses the virtual addresses that adverts carry, in the order of the configuration
+ * @param addresses the virtual addresses that advertisements carry, in the order of the configuration
  * @param excludedAddresses held like the others and not advertised
  * @param transport multicast or unicast
  * @param authentication version 2 only; none for version 3
@@ -39,9 +39,9 @@ import org.jspecify.annotations.Nullable;
  * @param followsInterface whether the instance is in FAULT while its interface is down or without a carrier
  * @param vipLifetime how long the kernel keeps the addresses without a renewal, whole seconds; zero: for ever
  * @param announcements how the addresses are announced
- * @param hmac signs and verifies the adverts, of either version
+ * @param hmac signs and verifies the advertisements, of either version
  * @param rivals how a MASTER answers other MASTERs
- * @param receiveChecks what else is checked of adverts
+ * @param receiveChecks what else is checked of advertisements
  * @param v3ChecksumAsV2 whether the checksum of version 3 over IPv4 leaves out the pseudo-header, as some routers want
  *     it
  * @param number as in {@link RouterId}
@@ -54,8 +54,8 @@ public record InstanceSpec(
         VrrpVersion version,
         IpFamily family,
         int priority,
-        Duration advertInterval,
-        int downTimerAdverts,
+        Duration advertisementInterval,
+        int downTimerAdvertisements,
         VrrpState initialState,
         boolean preempt,
         Duration preemptDelay,
@@ -79,7 +79,7 @@ public record InstanceSpec(
         excludedAddresses = List.copyOf(excludedAddresses);
     }
 
-    /** The same instance, whose adverts go to other peers or are signed in another way. */
+    /** The same instance, whose advertisements go to other peers or are signed in another way. */
     public InstanceSpec with(Transport newTransport, Optional<HmacSettings> newHmac) {
         return new InstanceSpec(
                 name,
@@ -88,8 +88,8 @@ public record InstanceSpec(
                 version,
                 family,
                 priority,
-                advertInterval,
-                downTimerAdverts,
+                advertisementInterval,
+                downTimerAdvertisements,
                 initialState,
                 preempt,
                 preemptDelay,
@@ -146,7 +146,7 @@ public record InstanceSpec(
                 version,
                 virtualRouterId,
                 withPriority,
-                advertInterval.toNanos(),
+                advertisementInterval.toNanos(),
                 addresses.stream().map(VipAddress::address).toList(),
                 authentication);
     }
@@ -155,12 +155,12 @@ public record InstanceSpec(
      * Master_Down_Interval, rounded up to whole seconds. A dead or hung MASTER then loses its addresses about when another router takes them, and a
      * healthy one keeps them.
      */
-    public static Duration automaticVipLifetime(VrrpVersion version, int priority, Duration advertInterval) {
-        long nanos = TimerMath.masterDownNanos(version, priority, advertInterval.toNanos());
+    public static Duration automaticVipLifetime(VrrpVersion version, int priority, Duration advertisementInterval) {
+        long nanos = TimerMath.masterDownNanos(version, priority, advertisementInterval.toNanos());
         return Duration.ofSeconds(Math.ceilDiv(nanos, 1_000_000_000L));
     }
 
-    /** Starts with the defaults: version 2 over IPv4, priority 100, one advert a second, multicast, preempting. */
+    /** Starts with the defaults: version 2 over IPv4, priority 100, one advertisement a second, multicast, preempting. */
     public static Builder builder(String name, String interfaceName, int virtualRouterId) {
         return new Builder(name, interfaceName, virtualRouterId);
     }
@@ -173,8 +173,8 @@ public record InstanceSpec(
         private VrrpVersion version = VrrpVersion.V2;
         private IpFamily family = IpFamily.IPV4;
         private int priority = 100;
-        private Duration advertInterval = Duration.ofSeconds(1);
-        private int downTimerAdverts = RouterSettings.DEFAULT_DOWN_TIMER_ADVERTS;
+        private Duration advertisementInterval = Duration.ofSeconds(1);
+        private int downTimerAdvertisements = RouterSettings.DEFAULT_DOWN_TIMER_ADVERTISEMENTS;
         private VrrpState initialState = VrrpState.BACKUP;
         private boolean preempt = true;
         private Duration preemptDelay = Duration.ZERO;
@@ -216,13 +216,13 @@ public record InstanceSpec(
             return this;
         }
 
-        public Builder advertInterval(Duration value) {
-            advertInterval = value;
+        public Builder advertisementInterval(Duration value) {
+            advertisementInterval = value;
             return this;
         }
 
-        public Builder downTimerAdverts(int value) {
-            downTimerAdverts = value;
+        public Builder downTimerAdvertisements(int value) {
+            downTimerAdvertisements = value;
             return this;
         }
 
@@ -325,8 +325,8 @@ public record InstanceSpec(
                     version,
                     family,
                     priority,
-                    advertInterval,
-                    downTimerAdverts,
+                    advertisementInterval,
+                    downTimerAdvertisements,
                     initialState,
                     preempt,
                     preemptDelay,
@@ -337,7 +337,7 @@ public record InstanceSpec(
                     routing,
                     promoteSecondaries,
                     followsInterface,
-                    vipLifetime != null ? vipLifetime : automaticVipLifetime(version, priority, advertInterval),
+                    vipLifetime != null ? vipLifetime : automaticVipLifetime(version, priority, advertisementInterval),
                     announcements,
                     hmac,
                     rivals,
@@ -351,10 +351,10 @@ public record InstanceSpec(
     /**
      * How a MASTER answers the advertisements of another one; see {@link dev.holdfast.vrrp.fsm.RouterSettings}.
      *
-     * @param lowerPriorityNoAdvert send no advertisement in reply to a lower priority
-     * @param higherPrioritySendAdvert send a last advertisement in reply to a higher priority
+     * @param lowerPriorityNoAdvertisement send no advertisement in reply to a lower priority
+     * @param higherPrioritySendAdvertisement send a last advertisement in reply to a higher priority
      */
-    public record RivalPolicy(boolean lowerPriorityNoAdvert, boolean higherPrioritySendAdvert) {
+    public record RivalPolicy(boolean lowerPriorityNoAdvertisement, boolean higherPrioritySendAdvertisement) {
         /** Answers every other MASTER, also one that wins. */
         public static final RivalPolicy USUAL = new RivalPolicy(false, true);
     }
@@ -362,12 +362,12 @@ public record InstanceSpec(
     /**
      * Optional checks of received advertisements.
      *
-     * @param strict refuse adverts with a different address list or a destination other than the group; otherwise a
+     * @param strict refuse advertisements with a different address list or a destination other than the group; otherwise a
      *     different list is only reported
-     * @param skipKnownSender the addresses are not compared again in an advert of the router that sent the last one
+     * @param skipKnownSender the addresses are not compared again in an advertisement of the router that sent the last one
      */
     public record ReceiveChecks(boolean strict, boolean skipKnownSender) {
-        /** Compares the addresses of every advert and only reports differences. */
+        /** Compares the addresses of every advertisement and only reports differences. */
         public static final ReceiveChecks USUAL = new ReceiveChecks(false, false);
     }
 }

@@ -17,7 +17,7 @@ public record LinkDelay(Duration down, Duration up) {
      * MASTER before it enters FAULT.
      */
     public LinkDelay limitedFor(InstanceSpec instance) {
-        Duration limit = instance.advertInterval().multipliedBy(instance.downTimerAdverts() - 1L);
+        Duration limit = instance.advertisementInterval().multipliedBy(instance.downTimerAdvertisements() - 1L);
         return down.compareTo(limit) > 0 ? new LinkDelay(limit, up) : this;
     }
 }

@@ -19,7 +19,7 @@ public sealed interface Transport {
                 : List.of();
     }
 
-    /** Whether two instances with the same virtual router id would receive each other's adverts. */
+    /** Whether two instances with the same virtual router id would receive each other's advertisements. */
     default boolean meets(Transport other) {
         return this instanceof Multicast
                 ? other instanceof Multicast
@@ -54,7 +54,7 @@ public sealed interface Transport {
      * @param source the address to send from
      * @param peers the other routers
      * @param hopLimit the TTL or hop limit to send with, 1..255
-     * @param peersOnly whether to refuse senders that are not peers; if false, their adverts may arrive with any TTL
+     * @param peersOnly whether to refuse senders that are not peers; if false, their advertisements may arrive with any TTL
      * @param oldChecksum whether the checksum of version 3 over IPv4 has the group in the place of the peer, as
      *     keepalived up to 1.3.6 wants it
      */
@@ -74,7 +74,7 @@ public sealed interface Transport {
      * One of the other routers.
      *
      * @param address where it is
-     * @param minHopLimit the least TTL or hop limit that its adverts may arrive with, 0..255
+     * @param minHopLimit the least TTL or hop limit that its advertisements may arrive with, 0..255
      * @param maxHopLimit the largest; at least {@code minHopLimit}
      */
     record Peer(IpAddress address, int minHopLimit, int maxHopLimit) {

@@ -6,17 +6,17 @@ import java.util.HexFormat;
 import java.util.regex.Pattern;
 
 /**
- * An Ethernet address that moves with the virtual addresses (RFC 9568 section 7.3), so that neighbours need not learn another
+ * An Ethernet address that moves with the virtual addresses (RFC 9568 section 7.3), so that neighbors need not learn another
  * one when the MASTER changes. It lives on a link of its own, a macvlan over the instance's interface.
  *
  * @param interfaceName what that link is called, 1..15 characters
  * @param address the Ethernet address in the lower 48 bits; the same on all routers
- * @param transmit where adverts leave from
+ * @param transmit where advertisements leave from
  */
 public record VirtualMac(String interfaceName, long address, Transmit transmit) {
-    /** Which link adverts are sent on, and so which Ethernet address they carry. */
+    /** Which link advertisements are sent on, and so which Ethernet address they carry. */
     public enum Transmit {
-        /** The macvlan: switches learn the virtual MAC from each advert. */
+        /** The macvlan: switches learn the virtual MAC from each advertisement. */
         VIRTUAL,
         /** The instance's interface, with its own MAC. */
         BASE

@@ -18,21 +18,21 @@ import java.util.Optional;
  * @param state its state
  * @param since when it entered that state (wall clock)
  * @param reason why it did
- * @param effectivePriority 1..255, what adverts carry
+ * @param effectivePriority 1..255, what advertisements carry
  * @param masterAddress who was last heard as MASTER, this host's own address while MASTER
  * @param masterPriority the priority last heard from the MASTER, 0..255
  * @param heldAddresses the virtual addresses that are on the interface now
  * @param faults what keeps it in FAULT, as text; empty in the other states
- * @param advertsSent since the instance was made
- * @param advertsReceived accepted ones
- * @param resignationsSent sent adverts with priority 0
- * @param resignationsReceived accepted adverts with priority 0
+ * @param advertisementsSent since the instance was made
+ * @param advertisementsReceived accepted ones
+ * @param resignationsSent sent advertisements with priority 0
+ * @param resignationsReceived accepted advertisements with priority 0
  * @param rejected refused datagrams by reason; reasons never seen may be absent
- * @param refused whose adverts are refused now
+ * @param refused whose advertisements are refused now
  * @param conflicts who else holds its addresses now, while it is MASTER
  * @param conflictsFound how many such conflicts there were so far
- * @param clock the difference to the clock of a host that is heard now, if it is too large for signed adverts
- * @param rival another router whose adverts arrive although this one is MASTER; for ten minutes more if it then resigns
+ * @param clock the difference to the clock of a host that is heard now, if it is too large for signed advertisements
+ * @param rival another router whose advertisements arrive although this one is MASTER; for ten minutes more if it then resigns
  * @param lastSigner who last sent a valid signature, since the keys changed
  * @param transitions how often each state was entered
  */
@@ -46,8 +46,8 @@ public record InstanceStatus(
         int masterPriority,
         List<VipAddress> heldAddresses,
         List<String> faults,
-        long advertsSent,
-        long advertsReceived,
+        long advertisementsSent,
+        long advertisementsReceived,
         long resignationsSent,
         long resignationsReceived,
         Map<RejectReason, Long> rejected,
@@ -68,7 +68,7 @@ public record InstanceStatus(
     }
 
     /**
-     * A host whose adverts an instance refuses now. It may hold the same addresses, since neither hears the other.
+     * A host whose advertisements an instance refuses now. It may hold the same addresses, since neither hears the other.
      *
      * @param host where they come from
      * @param reason why the latest was refused
@@ -76,7 +76,7 @@ public record InstanceStatus(
     public record RefusedSender(IpAddress host, RejectReason reason) {}
 
     /**
-     * A clock difference for which the signed adverts of another host are refused.
+     * A clock difference for which the signed advertisements of another host are refused.
      *
      * @param host the sender
      * @param secondsAhead how far its clock is ahead; negative: behind

@@ -4,7 +4,7 @@ import dev.holdfast.vrrp.net.IpAddress;
 import java.time.Instant;
 
 /**
- * Another host answers for a virtual address while this one is MASTER: both hold it, and the neighbours switch between
+ * Another host answers for a virtual address while this one is MASTER: both hold it, and the neighbors switch between
  * them. The usual cause is a firewall that drops protocol 112, so that the two don't hear each other's advertisements.
  *
  * @param address the virtual address

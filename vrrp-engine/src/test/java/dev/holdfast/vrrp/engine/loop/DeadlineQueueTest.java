@@ -160,7 +160,7 @@ class DeadlineQueueTest {
         }
     }
 
-    /** As 255 take-overs, and the adverts that the first new MASTERs have to send meanwhile. */
+    /** As 255 failovers, and the advertisements that the first new MASTERs have to send meanwhile. */
     @Test
     void prefersUrgentDeadlineAfterLongBatch() {
         clock = 10;
@@ -237,7 +237,7 @@ class DeadlineQueueTest {
         assertThat(queue.earliest()).isGreaterThan(10);
     }
 
-    /** As when a MASTER steps down: its wake-up for the next take-over may lie before those of others, even in the past. */
+    /** As when a MASTER steps down: its wake-up for the next failover may lie before those of others, even in the past. */
     @Test
     void ordersDeadlineThatBecomesPreciseBeforeThoseItUpdated() {
         Task other = new Task();

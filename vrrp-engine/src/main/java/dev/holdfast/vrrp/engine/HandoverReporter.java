@@ -1,0 +1,111 @@
+package dev.holdfast.vrrp.engine;
+
+import dev.holdfast.vrrp.engine.advertisement.LastAdvertisement;
+import dev.holdfast.vrrp.engine.spec.VipAddress;
+import dev.holdfast.vrrp.engine.status.HandoverResult;
+import dev.holdfast.vrrp.engine.status.HandoverResult.Outcome;
+import dev.holdfast.vrrp.fsm.VirtualRouter;
+import dev.holdfast.vrrp.fsm.VrrpState;
+import dev.holdfast.vrrp.net.IpAddress;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tracks one instance's handover from the request to the release. It detects when the successor has announced all
+ * addresses, and reports the result. Use it only on the event loop.
+ */
+final class HandoverReporter {
+    private final VirtualRouter router;
+    private final Set<IpAddress> unannounced = new HashSet<>();
+    private final List<CompletableFuture<HandoverResult>> waiting = new ArrayList<>();
+    private boolean running;
+    private long advertisementCountAtStart;
+    private long sinceNanos;
+    private @Nullable IpAddress successor;
+    private long tookNanos;
+
+    HandoverReporter(VirtualRouter router) {
+        this.router = router;
+    }
+
+    /**
+     * Starts tracking; call it before the router hands over or leaves.
+     *
+     * @return completes when the handover ends
+     */
+    CompletableFuture<HandoverResult> begin(long now, List<VipAddress> addresses, LastAdvertisement lastAdvertisement) {
+        if (!running) {
+            advertisementCountAtStart = lastAdvertisement.count();
+            running = true;
+            sinceNanos = now;
+            successor = null;
+            unannounced.clear();
+            for (VipAddress vip : addresses) {
+                unannounced.add(vip.address());
+            }
+        }
+        CompletableFuture<HandoverResult> result = new CompletableFuture<>();
+        waiting.add(result);
+        return result;
+    }
+
+    /** Whether a handover is running. Claims by other hosts are then no conflict. */
+    boolean isRunning() {
+        return running;
+    }
+
+    /** Records that another host announced an address. */
+    void claimed(long now, IpAddress address) {
+        if (unannounced.remove(address) && unannounced.isEmpty()) {
+            router.successorAnnounced(now);
+        }
+    }
+
+    /** Whether a handover is running and no successor has advertised yet. */
+    boolean isWithoutSuccessor() {
+        return running && successor == null;
+    }
+
+    /** Completes the handover if it has ended; call it after each event of the router. */
+    void settle(long now, String instance, LastAdvertisement lastAdvertisement) {
+        if (!running || router.isHandingOver()) {
+            return;
+        }
+        boolean master = router.state() == VrrpState.MASTER;
+        // A stalled host leaves MASTER before it can hand over. The next advertisement shows who took over.
+        boolean steppedDown = !master && !router.holdsAddresses() && router.obeysAnyMaster() && !router.isReady();
+        if (successor == null && steppedDown && lastAdvertisement.count() == advertisementCountAtStart) {
+            return;
+        }
+        if (successor == null && !master && (router.holdsAddresses() || steppedDown)) {
+            successor = lastAdvertisement.from();
+            tookNanos = now - sinceNanos;
+            if (unannounced.isEmpty()) {
+                router.successorAnnounced(now);
+            }
+        }
+        if (master || !router.holdsAddresses()) {
+            finish(now, instance, master ? Outcome.NOBODY_FOLLOWED : Outcome.INTERRUPTED);
+        }
+    }
+
+    private void finish(long now, String instance, Outcome withoutSuccessor) {
+        running = false;
+        boolean followed = successor != null && router.state() != VrrpState.MASTER;
+        HandoverResult result = new HandoverResult(
+                instance,
+                followed ? Outcome.HANDED_OVER : withoutSuccessor,
+                router.state(),
+                Optional.ofNullable(followed ? successor : null),
+                Duration.ofNanos(followed ? tookNanos : now - sinceNanos));
+        List<CompletableFuture<HandoverResult>> futures = List.copyOf(waiting);
+        waiting.clear();
+        futures.forEach(future -> future.complete(result));
+    }
+}

@@ -1,0 +1,181 @@
+package dev.holdfast.vrrp.engine.advertisement;
+
+import dev.holdfast.vrrp.engine.host.HostNetwork;
+import dev.holdfast.vrrp.engine.raw.ReceivedDatagram;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec.ReceiveChecks;
+import dev.holdfast.vrrp.engine.spec.Transport;
+import dev.holdfast.vrrp.engine.spec.VipAddress;
+import dev.holdfast.vrrp.net.IpAddress;
+import dev.holdfast.vrrp.net.IpFamily;
+import dev.holdfast.vrrp.wire.Advertisement;
+import dev.holdfast.vrrp.wire.AdvertisementReader;
+import dev.holdfast.vrrp.wire.Authentication;
+import dev.holdfast.vrrp.wire.RejectReason;
+import dev.holdfast.vrrp.wire.VrrpVersion;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Decides for one instance whether a datagram is an advertisement to accept: {@link #read} runs all checks. Allocates nothing. */
+public final class AdvertisementFilter {
+    private final AdvertisementReader reader = new AdvertisementReader();
+    private final IpFamily ownFamily;
+    private final VrrpVersion version;
+    private final Authentication authentication;
+    private final long intervalNanos;
+    private final Transport.Peer @Nullable [] peers;
+    private final boolean peersOnly;
+    private final @Nullable IpAddress group;
+    private final ReceiveChecks checks;
+    private final List<IpAddress> addresses;
+    private final boolean hasExcluded;
+
+    /** Creates the checks that a spec asks for. */
+    public AdvertisementFilter(InstanceSpec spec) {
+        this.ownFamily = spec.family();
+        this.version = spec.version();
+        this.authentication = spec.authentication();
+        this.intervalNanos = spec.advertisementInterval().toNanos();
+        Transport.Unicast unicast = spec.transport() instanceof Transport.Unicast found ? found : null;
+        this.peers = unicast == null ? null : unicast.peers().toArray(Transport.Peer[]::new);
+        this.peersOnly = unicast != null && unicast.peersOnly();
+        this.group = spec.transport() instanceof Transport.Multicast multicast ? multicast.group(spec.family()) : null;
+        this.checks = spec.receiveChecks();
+        this.addresses = spec.addresses().stream().map(VipAddress::address).toList();
+        this.hasExcluded = !spec.excludedAddresses().isEmpty();
+    }
+
+    /**
+     * Checks path, sender, form, configuration and signature, in this order.
+     *
+     * @param known whether the sender is that of the last accepted advertisement
+     * @return why it is refused, or null: then {@link #advertisement} has it
+     */
+    public @Nullable RejectReason read(
+            ReceivedDatagram from, boolean known, HostNetwork network, AdvertisementAuthenticator signer) {
+        long high = from.sourceHigh();
+        long low = from.sourceLow();
+        long toHigh = from.destinationHigh();
+        long toLow = from.destinationLow();
+        RejectReason refused = checkPath(ownFamily, high, low, toHigh, toLow, from.hopLimit());
+        if (refused == null && network.isOwn(from.ifindex(), ownFamily, high, low)) {
+            refused = RejectReason.OWN_ADDRESS;
+        }
+        if (refused == null) {
+            refused = reader.read(from.datagram(), ownFamily, high, low, toHigh, toLow, signer.understandsTrailers());
+        }
+        if (refused == null) {
+            refused = check(reader, ownFamily, high, low, known);
+        }
+        if (refused == null && isOverheard(from) && reader.isForeignRouter(addresses)) {
+            // Even a peer may use this id for another router in the group.
+            refused = RejectReason.FOREIGN_ROUTER;
+        }
+        // Last, because it costs most and remembers the sender.
+        return refused == null ? signer.verify(reader, high, low) : refused;
+    }
+
+    /** Whether it went to a group although this instance uses unicast. */
+    boolean isOverheard(ReceivedDatagram from) {
+        return peers != null && IpAddress.isMulticast(ownFamily, from.destinationHigh(), from.destinationLow());
+    }
+
+    /** The advertisement that {@link #read} has just accepted. */
+    public AdvertisementReader advertisement() {
+        return reader;
+    }
+
+    /**
+     * Checks the TTL and the destination of a datagram.
+     *
+     * @return null if both are allowed, else TTL or DESTINATION
+     */
+    @Nullable
+    RejectReason checkPath(
+            IpFamily family, long sourceHigh, long sourceLow, long destinationHigh, long destinationLow, int hopLimit) {
+        Transport.Peer peer = peer(family, sourceHigh, sourceLow);
+        int nonPeerMin = peers == null || peersOnly ? Advertisement.HOP_LIMIT : 0;
+        int min = peer == null ? nonPeerMin : peer.minHopLimit();
+        int max = peer == null ? Advertisement.HOP_LIMIT : peer.maxHopLimit();
+        if (hopLimit < min || hopLimit > max) {
+            return RejectReason.TTL;
+        }
+        IpAddress wanted = group;
+        if (wanted == null || (wanted.low() == destinationLow && wanted.high() == destinationHigh)) {
+            return null;
+        }
+        return checks.strict() || IpAddress.isMulticast(family, destinationHigh, destinationLow)
+                ? RejectReason.DESTINATION
+                : null;
+    }
+
+    /**
+     * Checks what the reader has just read.
+     *
+     * @param known whether the sender is that of the last accepted advertisement
+     * @return null if it fits, else VERSION, AUTH_TYPE, AUTH_DATA, ADVERTISEMENT_INTERVAL, UNKNOWN_PEER, ADDRESS_LIST or
+     *     FOREIGN_ROUTER
+     */
+    @Nullable
+    RejectReason check(
+            AdvertisementReader advertisement, IpFamily family, long sourceHigh, long sourceLow, boolean known) {
+        if (advertisement.version() != version) {
+            return RejectReason.VERSION;
+        }
+        RejectReason refused = advertisement.authenticate(authentication);
+        if (refused != null) {
+            return refused;
+        }
+        // RFC 3768 section 7.1; version 3 adopts the interval instead.
+        if (version == VrrpVersion.V2 && advertisement.intervalNanos() != intervalNanos) {
+            return RejectReason.ADVERTISEMENT_INTERVAL;
+        }
+        Transport.Peer peer = peer(family, sourceHigh, sourceLow);
+        if (peersOnly && peer == null) {
+            return RejectReason.UNKNOWN_PEER;
+        }
+        if (!comparesAddresses(known)) {
+            return null;
+        }
+        if (checks.strict() && !addressesAgree(advertisement)) {
+            return RejectReason.ADDRESS_LIST;
+        }
+        return peer == null && isForeign(advertisement, known) ? RejectReason.FOREIGN_ROUTER : null;
+    }
+
+    /**
+     * Whether it comes from another virtual router. Advertisements omit excluded addresses, which may be the only shared ones. So an instance that has some
+     * keeps trusting a known sender.
+     */
+    private boolean isForeign(AdvertisementReader advertisement, boolean known) {
+        return !(known && hasExcluded) && advertisement.isForeignRouter(addresses);
+    }
+
+    /** Whether that address is one of the configured peers. */
+    public boolean isPeer(IpFamily family, long sourceHigh, long sourceLow) {
+        return peer(family, sourceHigh, sourceLow) != null;
+    }
+
+    private Transport.@Nullable Peer peer(IpFamily family, long sourceHigh, long sourceLow) {
+        if (peers == null) {
+            return null;
+        }
+        for (Transport.Peer peer : peers) {
+            IpAddress address = peer.address();
+            if (address.low() == sourceLow && address.high() == sourceHigh && address.family() == family) {
+                return peer;
+            }
+        }
+        return null;
+    }
+
+    /** Whether to compare the address list. This depends on whether the sender also sent the last advertisement. */
+    public boolean comparesAddresses(boolean known) {
+        return !(known && checks.skipKnownSender());
+    }
+
+    /** Whether it carries the configured addresses and no others. */
+    public boolean addressesAgree(AdvertisementReader advertisement) {
+        return advertisement.hasExactly(addresses);
+    }
+}

@@ -1,0 +1,145 @@
+package dev.holdfast.vrrp.engine.advertisement;
+
+import dev.holdfast.vrrp.engine.ffi.Libc;
+import dev.holdfast.vrrp.engine.ffi.SystemCallException;
+import dev.holdfast.vrrp.engine.host.InterfaceInfo;
+import dev.holdfast.vrrp.engine.netlink.NetlinkClient;
+import dev.holdfast.vrrp.engine.raw.RawSocket;
+import dev.holdfast.vrrp.engine.spec.VipAddress;
+import dev.holdfast.vrrp.engine.status.EngineException;
+import dev.holdfast.vrrp.net.IpAddress;
+import dev.holdfast.vrrp.net.IpFamily;
+import dev.holdfast.vrrp.wire.Authentication;
+import java.lang.foreign.Arena;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/** Inspects this host's network and listens to the wire, without an engine. Blocks, changes nothing, sends nothing. */
+public final class NetworkScan {
+    private static final long PAUSE_MILLIS = 10;
+    /** Type 1 in the lower half of the first byte: an advertisement, in every version. */
+    private static final int ADVERTISEMENT = 1;
+
+    private static final int HEADER = 8;
+
+    /** One per virtual router id and some more, as a limit against forged routers. */
+    static final int MOST_HEARD = 1024;
+
+    private NetworkScan() {}
+
+    /**
+     * This host's network interfaces, in the kernel's order.
+     *
+     * @throws EngineException if the kernel does not list them
+     */
+    public static List<InterfaceInfo> networkCards() throws EngineException {
+        try (Arena arena = Arena.ofConfined();
+                NetlinkClient requests = new NetlinkClient(new Libc(arena), arena)) {
+            List<InterfaceInfo> cards = new ArrayList<>();
+            Map<Integer, List<VipAddress>> addresses = new HashMap<>();
+            int failure = requests.addresses(address -> addresses
+                    .computeIfAbsent(address.ifindex(), _ -> new ArrayList<>())
+                    .add(new VipAddress(address.address(), address.prefixLength())));
+            if (failure >= 0) {
+                failure = requests.links(link -> cards.add(new InterfaceInfo(
+                        link.index(),
+                        link.name(),
+                        link.isUp(),
+                        link.hasCarrier(),
+                        addresses.getOrDefault(link.index(), List.of()))));
+            }
+            if (failure < 0) {
+                throw new EngineException("cannot list the network interfaces: " + requests.describe(failure));
+            }
+            return cards;
+        } catch (SystemCallException e) {
+            throw new EngineException(String.valueOf(e.getMessage()));
+        }
+    }
+
+    /**
+     * Listens to the advertisements that reach an interface.
+     *
+     * @param groups the multicast groups to hear
+     * @param howLong at least this long
+     * @return one for each sender and virtual router, except those that a firewall drops
+     * @throws EngineException if this process may not listen
+     */
+    public static Set<ObservedAdvertisement> overhear(
+            int ifindex, IpFamily family, Set<IpAddress> groups, Duration howLong)
+            throws EngineException, InterruptedException {
+        try (Arena arena = Arena.ofConfined();
+                RawSocket socket = RawSocket.open(new Libc(arena), family, ifindex)) {
+            socket.hear(groups);
+            Set<ObservedAdvertisement> heard = new HashSet<>();
+            long end = System.nanoTime() + howLong.toNanos();
+            while (System.nanoTime() < end) {
+                if (socket.receive() < 0) {
+                    Thread.sleep(PAUSE_MILLIS);
+                } else if (socket.readHeader() == null) {
+                    IpAddress source = new IpAddress(family, socket.sourceHigh(), socket.sourceLow());
+                    boolean unicast = !IpAddress.isMulticast(family, socket.destinationHigh(), socket.destinationLow());
+                    read(source, unicast, socket.hopLimit(), socket.datagram(), heard);
+                }
+            }
+            return heard;
+        } catch (SystemCallException e) {
+            throw new EngineException(String.valueOf(e.getMessage()));
+        }
+    }
+
+    /** Less strict than the codec, because the scan must also find faulty advertisements. */
+    static void read(
+            IpAddress source, boolean unicast, int hopLimit, ByteBuffer message, Set<ObservedAdvertisement> heard) {
+        int start = message.position();
+        if (heard.size() == MOST_HEARD || message.remaining() < HEADER || (message.get(start) & 0xF) != ADVERTISEMENT) {
+            return;
+        }
+        int size = source.family().addressBytes();
+        int count = Math.min(message.get(start + 3) & 0xFF, (message.remaining() - HEADER) / size);
+        Set<IpAddress> addresses = new HashSet<>();
+        for (int i = 0; i < count; i++) {
+            byte[] address = new byte[size];
+            message.get(start + HEADER + i * size, address);
+            addresses.add(IpAddress.of(address));
+        }
+        int version = (message.get(start) & 0xFF) >>> 4;
+        int fourth = message.get(start + 4) & 0xFF;
+        int fifth = message.get(start + 5) & 0xFF;
+        Duration interval =
+                version == 2 ? Duration.ofSeconds(fifth) : Duration.ofMillis(10L * ((fourth & 0xF) << 8 | fifth));
+        byte[] trailer = new byte[message.remaining() - HEADER - count * size];
+        message.get(start + HEADER + count * size, trailer);
+        Optional<Authentication> authentication = authentication(version == 2 ? fourth : 0, version, trailer);
+        heard.add(new ObservedAdvertisement(
+                source,
+                message.get(start + 1) & 0xFF,
+                message.get(start + 2) & 0xFF,
+                addresses,
+                new ObservedAdvertisement.Settings(version, interval, authentication, unicast, hopLimit)));
+    }
+
+    /** @param trailer the bytes after the addresses: a password or zeros in version 2, then any signature */
+    private static Optional<Authentication> authentication(int type, int version, byte[] trailer) {
+        if (trailer.length != (version == 2 ? Authentication.Pass.LENGTH : 0)) {
+            return Optional.empty();
+        }
+        if (type == 0) {
+            return Optional.of(new Authentication.None());
+        }
+        Authentication.Pass password = new Authentication.Pass(new String(trailer, StandardCharsets.UTF_8));
+        // A long password is cut after eight bytes, perhaps inside a character. No string encodes to such bytes.
+        return type == 1 && trailer[0] != 0 && Arrays.equals(password.data(), trailer)
+                ? Optional.of(password)
+                : Optional.empty();
+    }
+}

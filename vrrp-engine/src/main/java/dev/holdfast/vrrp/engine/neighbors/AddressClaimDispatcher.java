@@ -1,0 +1,173 @@
+package dev.holdfast.vrrp.engine.neighbors;
+
+import dev.holdfast.vrrp.engine.ffi.SystemCallException;
+import dev.holdfast.vrrp.engine.loop.DescriptorWatcher;
+import dev.holdfast.vrrp.engine.loop.EngineLoop;
+import dev.holdfast.vrrp.engine.loop.FloodLimiter;
+import dev.holdfast.vrrp.engine.netlink.Link;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec;
+import dev.holdfast.vrrp.engine.spec.VipAddress;
+import dev.holdfast.vrrp.net.IpAddress;
+import dev.holdfast.vrrp.net.IpFamily;
+import dev.holdfast.vrrp.wire.AddressClaim;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Listens on one interface for other hosts that claim the instances' addresses. Reopens its sockets when the link
+ * changes.
+ */
+public final class AddressClaimDispatcher {
+    private final NeighborServices services;
+    private final String interfaceName;
+    private final List<ClaimReceiver> instances = new ArrayList<>();
+    private final List<FamilyListener> listeners;
+    private boolean changed;
+    private @Nullable String lastError;
+    private int ifindex;
+
+    /** The listener for one address family. */
+    private final class FamilyListener {
+        private final IpFamily family;
+        private @Nullable AddressClaimSocket listener;
+        private DescriptorWatcher.@Nullable Watch watch;
+        private final FloodLimiter floodLimiter;
+
+        FamilyListener(IpFamily family) {
+            this.family = family;
+            this.floodLimiter =
+                    new FloodLimiter(services.deadlines(), () -> listenFor(List.of()), () -> listenFor(addresses()));
+        }
+
+        private List<IpAddress> addresses() {
+            return instances.stream()
+                    .flatMap(instance -> instance.addresses().stream()
+                            .filter(vip -> instance.spec().claimsDeviceOf(vip).equals(interfaceName)))
+                    .map(VipAddress::address)
+                    .filter(address -> address.family() == family)
+                    .toList();
+        }
+
+        /** If the kernel refuses the filter, continue with the old one. */
+        private void listenFor(List<IpAddress> addresses) {
+            AddressClaimSocket open = listener;
+            if (open != null) {
+                try {
+                    open.listenFor(addresses);
+                } catch (SystemCallException e) {
+                    changed = true;
+                }
+            }
+        }
+
+        void listen() {
+            List<IpAddress> addresses = addresses();
+            AddressClaimSocket open = listener;
+            if (open == null && !addresses.isEmpty()) {
+                open = services.sockets().claims(family, ifindex);
+                listener = open;
+                watch = services.watches().watch(open.fd(), this::drain);
+            }
+            if (open != null) {
+                open.listenFor(addresses);
+            }
+        }
+
+        private void drain() {
+            AddressClaimSocket open = listener;
+            if (open != null) {
+                long now = EngineLoop.now();
+                open.drain(claim -> {
+                    floodLimiter.countPacket(now);
+                    instances.forEach(instance -> instance.claimed(claim));
+                });
+            }
+        }
+
+        void close() {
+            if (watch != null) {
+                watch.end();
+                watch = null;
+            }
+            if (listener != null) {
+                listener.close();
+                listener = null;
+            }
+        }
+    }
+
+    /** Opens no sockets; {@link #follow} does. */
+    public AddressClaimDispatcher(NeighborServices services, String interfaceName) {
+        this.services = services;
+        this.interfaceName = interfaceName;
+        this.listeners = List.of(new FamilyListener(IpFamily.IPV4), new FamilyListener(IpFamily.IPV6));
+    }
+
+    /** Adds an instance whose addresses are watched. */
+    public void attach(ClaimReceiver instance) {
+        instances.add(instance);
+        changed = true;
+    }
+
+    /** Removes an instance. */
+    public void detach(ClaimReceiver instance) {
+        instances.remove(instance);
+        changed = true;
+    }
+
+    /** Notes that the addresses of an instance changed. */
+    public void addressesChanged() {
+        changed = true;
+    }
+
+    /** Opens, keeps or reopens the sockets and updates their filters. VRRP also works without them. */
+    public void follow(@Nullable Link link) {
+        int index = link == null ? 0 : link.index();
+        if (index != ifindex) {
+            close();
+            ifindex = index;
+            changed = true;
+            lastError = null;
+        }
+        if (ifindex == 0 || !changed) {
+            return;
+        }
+        try {
+            listeners.forEach(FamilyListener::listen);
+            changed = false;
+            lastError = null;
+        } catch (SystemCallException e) {
+            // Retry, but report only once.
+            if (!Objects.equals(lastError, e.getMessage())) {
+                lastError = e.getMessage();
+                String message = "cannot check for VIP conflicts: " + lastError;
+                instances.forEach(
+                        instance -> services.listener().trouble(instance.spec().name(), message));
+            }
+        }
+    }
+
+    /** Whether the last {@link #follow} got its sockets, if it wanted any. */
+    public boolean isComplete() {
+        return lastError == null;
+    }
+
+    /** Closes the sockets. */
+    public void close() {
+        listeners.forEach(FamilyListener::close);
+    }
+
+    /** An instance, as the dispatcher sees it. */
+    public interface ClaimReceiver {
+        /** The current configuration. */
+        InstanceSpec spec();
+
+        /** Its virtual addresses, including the excluded ones. */
+        List<VipAddress> addresses();
+
+        /** Handles another host's claim to an address, by ARP or neighbor discovery. */
+        void claimed(AddressClaim claim);
+    }
+}

@@ -1,0 +1,79 @@
+package dev.holdfast.vrrp.engine.neighbors;
+
+import dev.holdfast.vrrp.engine.ffi.Errno;
+import dev.holdfast.vrrp.engine.ffi.Libc;
+import dev.holdfast.vrrp.engine.ffi.Linux;
+import dev.holdfast.vrrp.engine.ffi.SystemCallException;
+import dev.holdfast.vrrp.net.IpAddress;
+import dev.holdfast.vrrp.net.IpFamily;
+import dev.holdfast.vrrp.wire.AddressClaim;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
+import java.util.Collection;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/**
+ * Receives other hosts' claims to given addresses of one family on one interface. The kernel drops everything else, so a busy link costs nothing. Use
+ * it only on the thread that opened it.
+ */
+public abstract sealed class AddressClaimSocket implements AutoCloseable
+        permits ArpListener, NeighborAdvertisementListener {
+    /** The most packets read per turn. */
+    private static final int BATCH = 64;
+
+    final Libc libc;
+    final int fd;
+    final Arena arena = Arena.ofConfined();
+    private final MemorySegment buffer;
+    private final ByteBuffer bytes;
+
+    /** Opens a raw socket. The subclass checks {@link #fd}, which may be -errno. */
+    AddressClaimSocket(Libc libc, int domain, int protocol, int receiveBytes) {
+        this.libc = libc;
+        this.buffer = arena.allocate(receiveBytes, 8);
+        this.bytes = buffer.asByteBuffer();
+        this.fd = libc.socket(domain, Linux.SOCK_RAW | Linux.SOCK_NONBLOCK | Linux.SOCK_CLOEXEC, protocol);
+    }
+
+    /** Listens only for claims to these addresses, which must be of its family. */
+    public abstract void listenFor(Collection<IpAddress> addresses);
+
+    /** The claim in a received packet, if it has one. */
+    abstract Optional<AddressClaim> parse(ByteBuffer packet);
+
+    /** The descriptor to watch for input. */
+    public final int fd() {
+        return fd;
+    }
+
+    /** Delivers the claims that are waiting, up to a batch. */
+    public final void drain(Consumer<AddressClaim> out) {
+        for (int i = 0; i < BATCH; i++) {
+            long received = libc.recv(fd, buffer, 0);
+            if (received < 0) {
+                if (Errno.EAGAIN.is(received)) {
+                    return;
+                }
+                continue;
+            }
+            bytes.clear().limit((int) received);
+            parse(bytes).ifPresent(out);
+        }
+    }
+
+    @Override
+    public final void close() {
+        if (fd >= 0) {
+            libc.close(fd);
+        }
+        arena.close();
+    }
+
+    /** Opens the sockets that listen for other hosts' claims to addresses. */
+    public interface AddressClaimSocketFactory {
+        /** Opens one, or throws {@link SystemCallException} and leaves nothing open. */
+        AddressClaimSocket claims(IpFamily family, int ifindex);
+    }
+}

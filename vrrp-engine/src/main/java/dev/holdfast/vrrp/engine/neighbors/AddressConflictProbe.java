@@ -1,0 +1,121 @@
+package dev.holdfast.vrrp.engine.neighbors;
+
+import dev.holdfast.vrrp.engine.netlink.HostAddress;
+import dev.holdfast.vrrp.engine.netlink.Link;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec;
+import dev.holdfast.vrrp.engine.spec.VipAddress;
+import dev.holdfast.vrrp.engine.status.VipConflict;
+import dev.holdfast.vrrp.net.IpAddress;
+import dev.holdfast.vrrp.net.IpFamily;
+import dev.holdfast.vrrp.wire.AddressClaim;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Probes for other holders of a MASTER's addresses and reports them. */
+public final class AddressConflictProbe {
+    private final NeighborServices services;
+    private final AddressConflictDetector detector = new AddressConflictDetector();
+    private long probeAtNanos = Long.MAX_VALUE;
+
+    /** Creates a probe that is not started yet. */
+    public AddressConflictProbe(NeighborServices services) {
+        this.services = services;
+    }
+
+    /** When {@link #probe} is due; {@link Long#MAX_VALUE}: never. */
+    public long probeAtNanos() {
+        return probeAtNanos;
+    }
+
+    /** Starts probing. The first probe waits until the failover is complete. */
+    public void start(long now) {
+        probeAtNanos = now + AddressConflictDetector.PROBE_NANOS;
+    }
+
+    /** Stops probing and ends all conflicts. */
+    public void stop(InstanceSpec spec) {
+        probeAtNanos = Long.MAX_VALUE;
+        for (VipConflict over : detector.leave()) {
+            services.listener().vipConflictEnded(spec, over);
+        }
+    }
+
+    /**
+     * Probes each address and ends conflicts with hosts that no longer answer.
+     *
+     * @return whether a conflict ended, so that the addresses should be announced again
+     */
+    public boolean probe(long now, InstanceSpec spec, List<VipAddress> addresses) {
+        probeAtNanos = now + AddressConflictDetector.PROBE_NANOS;
+        List<VipConflict> ended = detector.ended(now);
+        for (VipConflict over : ended) {
+            services.listener().vipConflictEnded(spec, over);
+        }
+        // Ignore send errors: another probe follows, and a link that is down is reported elsewhere.
+        for (VipAddress vip : addresses) {
+            Link link = services.network().link(spec.claimsDeviceOf(vip));
+            if (link != null && link.mac() != 0) {
+                switch (vip.address().family()) {
+                    case IPV4 -> services.arp().probe(link.index(), link.macBytes(), vip.address());
+                    case IPV6 -> {
+                        IpAddress linkLocal = linkLocal(link);
+                        if (linkLocal != null) {
+                            services.arp().solicit(link.index(), link.macBytes(), linkLocal, vip.address());
+                        }
+                    }
+                }
+            }
+        }
+        return !ended.isEmpty();
+    }
+
+    /** The source address for solicitations; not a virtual one, so that the answer reaches this host. */
+    private @Nullable IpAddress linkLocal(Link link) {
+        for (HostAddress entry : services.network().addresses(link.index(), IpFamily.IPV6)) {
+            IpAddress address = entry.address();
+            if (address.isLinkLocal()
+                    && entry.isUsable()
+                    && !services.isVirtual().test(link.name(), address)) {
+                return address;
+            }
+        }
+        return null;
+    }
+
+    /**
+     * Somebody claims one of the addresses.
+     *
+     * @return whether to defend the address (RFC 5227 section 2.4). Only the first claim after a pause is answered,
+     *     because an endless exchange would harm the neighbors more
+     */
+    public boolean heard(long now, InstanceSpec spec, AddressClaim claim) {
+        IpAddress address = claim.address();
+        boolean first = !detector.isClaimed(now, address);
+        @Nullable
+        VipConflict found = detector.claimed(
+                now,
+                address,
+                claim.mac(),
+                claim.macText(),
+                spec.advertisementInterval().toNanos());
+        if (found != null) {
+            services.listener().vipConflict(spec, found);
+        }
+        return first;
+    }
+
+    /** Whether there is a conflict now. */
+    public boolean isOpen(long now) {
+        return detector.isOpen(now);
+    }
+
+    /** The current conflicts. */
+    public List<VipConflict> current() {
+        return detector.current();
+    }
+
+    /** How many conflicts were found so far. */
+    public long found() {
+        return detector.count();
+    }
+}

@@ -1,0 +1,204 @@
+package dev.holdfast.vrrp.engine.neighbors;
+
+import dev.holdfast.vrrp.engine.loop.DeadlineQueue;
+import dev.holdfast.vrrp.engine.spec.VipAddress;
+import dev.holdfast.vrrp.net.IpFamily;
+import java.util.ArrayDeque;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends the announcements of all instances within the host's rate limit and the interfaces' intervals. Waiting
+ * announcements keep their order, but new ones go before repetitions. None is dropped.
+ */
+public final class AnnounceRateLimiter extends DeadlineQueue.Entry {
+    /** The smallest limit: one gratuitous ARP is two frames, and half of the limit goes at once. */
+    public static final int MIN_PER_SECOND = 10;
+
+    public static final int MAX_PER_SECOND = 100_000;
+
+    /** Enough for 250 IPv4 addresses at once, and far below the rate limits of switches. */
+    public static final int DEFAULT_PER_SECOND = 1000;
+
+    /** Sends announcements. The methods return the number of frames, or 0 if the announcement is out of date. */
+    interface Sender {
+        /** Announces an address. */
+        int send(VipAddress vip);
+
+        /** Announces an address after a wait, during which the state may have changed. */
+        int sendQueued(VipAddress vip);
+    }
+
+    /** One address to be announced for one instance. */
+    record Waiting(Sender voice, VipAddress vip, long intervalNanos) {}
+
+    private record LaneKey(String interfaceName, IpFamily family) {}
+
+    /** Gratuitous ARP, or neighbor advertisements, on one interface. */
+    private static final class Lane {
+        private final ArrayDeque<Waiting> initial = new ArrayDeque<>();
+        private final ArrayDeque<Waiting> repetitions = new ArrayDeque<>();
+        private long freeAtNanos = Long.MIN_VALUE;
+
+        boolean isEmpty() {
+            return initial.isEmpty() && repetitions.isEmpty();
+        }
+    }
+
+    /**
+     * Refreshes never end, so they are spread out. Hundreds of addresses would otherwise load every host on the
+     * segment.
+     */
+    private static final long REFRESH_NANOS = 20_000_000;
+
+    private final DeadlineQueue deadlines;
+    private final TokenBucket budget = new TokenBucket(DEFAULT_PER_SECOND);
+    private final Map<LaneKey, Lane> lanes = new LinkedHashMap<>();
+    private long refreshedUntilNanos = Long.MIN_VALUE;
+
+    /** Starts with the default rate limit. */
+    public AnnounceRateLimiter(DeadlineQueue deadlines) {
+        this.deadlines = deadlines;
+    }
+
+    /**
+     * Sets the limit for this host.
+     *
+     * @throws IllegalArgumentException if it is out of range, see {@link TokenBucket}
+     */
+    public void limit(int framesPerSecond) {
+        budget.limit(framesPerSecond);
+        deadlines.update(this);
+    }
+
+    /** Announces at once if the limits allow it, else queues. Call it during a turn of an instance that is MASTER. */
+    void announce(long now, boolean initial, String interfaceName, Waiting announcement) {
+        Lane lane = lanes.computeIfAbsent(
+                new LaneKey(interfaceName, announcement.vip().address().family()), _ -> new Lane());
+        boolean first = initial ? lane.initial.isEmpty() : lane.isEmpty();
+        if (first && lane.freeAtNanos <= now && budget.readyNanos() <= now) {
+            sent(now, lane, announcement, announcement.voice().send(announcement.vip()));
+        } else {
+            (initial ? lane.initial : lane.repetitions).add(announcement);
+            deadlines.update(this);
+        }
+    }
+
+    /**
+     * Reserves a time for an instance's refresh.
+     *
+     * @return now, or a time after earlier reservations
+     */
+    long reserveRefresh(long now, int addresses) {
+        long turn = Math.max(now, refreshedUntilNanos);
+        refreshedUntilNanos = turn + addresses * REFRESH_NANOS;
+        return turn;
+    }
+
+    private void sent(long now, Lane lane, Waiting announcement, int frames) {
+        if (frames > 0) {
+            budget.spend(now, frames);
+            lane.freeAtNanos = now + announcement.intervalNanos();
+        }
+    }
+
+    /** Drops the queued announcements of an instance. */
+    void forget(Sender sender) {
+        for (Lane lane : lanes.values()) {
+            lane.initial.removeIf(waiting -> waiting.voice().equals(sender));
+            lane.repetitions.removeIf(waiting -> waiting.voice().equals(sender));
+        }
+    }
+
+    /** Whether an instance has queued announcements. */
+    boolean hasQueued(Sender sender) {
+        return lanes.values().stream()
+                .anyMatch(lane -> contains(lane.initial, sender) || contains(lane.repetitions, sender));
+    }
+
+    private static boolean contains(Collection<Waiting> queue, Sender sender) {
+        return queue.stream().anyMatch(waiting -> waiting.voice().equals(sender));
+    }
+
+    @Override
+    protected long deadlineNanos() {
+        long free = Long.MAX_VALUE;
+        for (Lane lane : lanes.values()) {
+            if (!lane.isEmpty()) {
+                free = Math.min(free, lane.freeAtNanos);
+            }
+        }
+        return free == Long.MAX_VALUE ? free : Math.max(free, budget.readyNanos());
+    }
+
+    @Override
+    protected void expire(long now) {
+        while (budget.readyNanos() <= now) {
+            Lane lane = next(now, true);
+            boolean initial = lane != null;
+            if (lane == null) {
+                lane = next(now, false);
+            }
+            if (lane == null) {
+                return;
+            }
+            Waiting waiting = (initial ? lane.initial : lane.repetitions).remove();
+            sent(now, lane, waiting, waiting.voice().sendQueued(waiting.vip()));
+        }
+    }
+
+    private @Nullable Lane next(long now, boolean initial) {
+        for (Lane lane : lanes.values()) {
+            if (lane.freeAtNanos <= now && !(initial ? lane.initial : lane.repetitions).isEmpty()) {
+                return lane;
+            }
+        }
+        return null;
+    }
+
+    /**
+     * A token bucket that limits frames per second. Half of the limit may go at once, and refills evenly within a second.
+     * Pure; times in nanoseconds.
+     */
+    static final class TokenBucket {
+        /** A gratuitous ARP: a request and a reply. */
+        static final int MAX_FRAMES_PER_ANNOUNCEMENT = 2;
+
+        private static final long SECOND = 1_000_000_000;
+
+        private long frameNanos;
+
+        /** When the budget is full again. */
+        private long spentUntilNanos = Long.MIN_VALUE / 2;
+
+        /** @throws IllegalArgumentException if the limit is not {@link AnnounceRateLimiter#MIN_PER_SECOND}..{@link AnnounceRateLimiter#MAX_PER_SECOND} */
+        TokenBucket(int perSecond) {
+            limit(perSecond);
+        }
+
+        /**
+         * Changes the limit.
+         *
+         * @throws IllegalArgumentException as the constructor
+         */
+        void limit(int perSecond) {
+            if (perSecond < MIN_PER_SECOND || perSecond > MAX_PER_SECOND) {
+                throw new IllegalArgumentException("announcements per second must be " + MIN_PER_SECOND + ".."
+                        + MAX_PER_SECOND + ", not " + perSecond);
+            }
+            frameNanos = 2 * SECOND / perSecond;
+        }
+
+        /** The earliest time at which {@link #MAX_FRAMES_PER_ANNOUNCEMENT} frames may go. */
+        long readyNanos() {
+            return spentUntilNanos + MAX_FRAMES_PER_ANNOUNCEMENT * frameNanos - SECOND;
+        }
+
+        /** Takes tokens for sent frames. */
+        void spend(long now, int frames) {
+            spentUntilNanos = Math.max(spentUntilNanos, now) + frames * frameNanos;
+        }
+    }
+}

@@ -1,0 +1,68 @@
+package dev.holdfast.vrrp.engine.neighbors;
+
+import dev.holdfast.vrrp.engine.ffi.Bpf;
+import dev.holdfast.vrrp.engine.ffi.Layouts;
+import dev.holdfast.vrrp.engine.ffi.Libc;
+import dev.holdfast.vrrp.engine.ffi.Linux;
+import dev.holdfast.vrrp.engine.ffi.SystemCallException;
+import dev.holdfast.vrrp.net.IpAddress;
+import dev.holdfast.vrrp.wire.AddressClaim;
+import dev.holdfast.vrrp.wire.ArpFrame;
+import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.LongStream;
+
+/** Hears the ARP frames whose sender claims one of some IPv4 addresses. */
+public final class ArpListener extends AddressClaimSocket {
+    private static final byte[] ANY = new byte[6];
+    private static final int RECEIVE_BYTES = 128;
+
+    private static final int SENDER_OFFSET = 28;
+    private static final int MAX_ADDRESSES = (Bpf.MAX_INSTRUCTIONS - 2) / 2;
+
+    /**
+     * @param libc system calls
+     * @param ifindex the interface
+     * @throws SystemCallException if the kernel refuses; nothing stays open then
+     */
+    public ArpListener(Libc libc, int ifindex) {
+        // Protocol 0 until the filter is there: nothing unwanted gets in before.
+        super(libc, Linux.AF_PACKET, 0, RECEIVE_BYTES);
+        try {
+            SystemCallException.check("cannot open a packet socket for ARP", fd);
+            listenFor(List.of());
+            MemorySegment address = Layouts.sockaddrLl(arena, Linux.ETH_P_ARP, ifindex, ANY);
+            SystemCallException.check("cannot bind the packet socket for ARP", libc.bind(fd, address));
+        } catch (SystemCallException e) {
+            close();
+            throw e;
+        }
+    }
+
+    @Override
+    public void listenFor(Collection<IpAddress> addresses) {
+        int[] senders =
+                addresses.stream().mapToInt(address -> (int) address.low()).toArray();
+        SystemCallException.check(
+                "cannot attach a filter to the packet socket for ARP", Bpf.attach(libc, fd, filter(senders)));
+    }
+
+    /**
+     * The BPF program that lets ARP frames of these IPv4 senders pass.
+     * With too many addresses for one program, every packet passes. The reader compares them anyway.
+     */
+    static long[] filter(int[] senders) {
+        if (senders.length > MAX_ADDRESSES) {
+            return new long[] {Bpf.PASS};
+        }
+        return Bpf.passOnly(LongStream.builder().add(Bpf.load(Bpf.LOAD_WORD, SENDER_OFFSET)), senders);
+    }
+
+    @Override
+    Optional<AddressClaim> parse(ByteBuffer frame) {
+        return ArpFrame.parse(frame).map(message -> new AddressClaim(message.senderIp(), message.senderMac()));
+    }
+}

@@ -1,0 +1,106 @@
+package dev.holdfast.vrrp.engine.neighbors;
+
+import dev.holdfast.vrrp.engine.ffi.Bpf;
+import dev.holdfast.vrrp.engine.ffi.Libc;
+import dev.holdfast.vrrp.engine.ffi.Linux;
+import dev.holdfast.vrrp.engine.ffi.SystemCallException;
+import dev.holdfast.vrrp.net.IpAddress;
+import dev.holdfast.vrrp.wire.AddressClaim;
+import dev.holdfast.vrrp.wire.Advertisement;
+import dev.holdfast.vrrp.wire.NeighborDiscovery;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.nio.ByteBuffer;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.LongStream;
+
+/**
+ * Hears the neighbor advertisements for some IPv6 addresses, solicited and unsolicited ones, through a raw ICMPv6 socket:
+ * unlike on a packet socket, no filter has to run for each IPv6 packet of the link.
+ */
+public final class NeighborAdvertisementListener extends AddressClaimSocket {
+    private static final int RECEIVE_BYTES = 256;
+
+    /** struct icmp6_filter: a bit for each type, set where it is blocked (RFC 3542 section 3.2). */
+    private static final int FILTER_WORDS = 8;
+
+    private static final int ADVERTISEMENT_TYPE = 136;
+
+    private static final int TARGET_OFFSET = 8;
+    private static final int HOP_LIMIT_OFFSET = 7;
+    private static final int WORDS = 4;
+    private static final int PER_ADDRESS = 2 * WORDS + 1;
+    private static final int FIXED_INSTRUCTIONS = 4;
+    private static final int MAX_ADDRESSES = (Bpf.MAX_INSTRUCTIONS - FIXED_INSTRUCTIONS) / PER_ADDRESS;
+
+    /**
+     * @param libc system calls
+     * @param ifindex the interface
+     * @throws SystemCallException if the kernel refuses; nothing stays open then
+     */
+    public NeighborAdvertisementListener(Libc libc, int ifindex) {
+        super(libc, Linux.AF_INET6, Linux.IPPROTO_ICMPV6, RECEIVE_BYTES);
+        try {
+            SystemCallException.check("cannot open a raw socket for neighbor advertisements", fd);
+            set("limited to its ICMPv6 type", Linux.IPPROTO_ICMPV6, Linux.ICMPV6_FILTER, advertisementsOnlyFilter());
+            listenFor(List.of());
+            set(
+                    "bound to the interface",
+                    Linux.SOL_SOCKET,
+                    Linux.SO_BINDTOIFINDEX,
+                    arena.allocateFrom(ValueLayout.JAVA_INT, ifindex));
+        } catch (SystemCallException e) {
+            close();
+            throw e;
+        }
+    }
+
+    private MemorySegment advertisementsOnlyFilter() {
+        MemorySegment filter = arena.allocate(ValueLayout.JAVA_INT, FILTER_WORDS);
+        for (int word = 0; word < FILTER_WORDS; word++) {
+            filter.setAtIndex(ValueLayout.JAVA_INT, word, -1);
+        }
+        filter.setAtIndex(
+                ValueLayout.JAVA_INT, ADVERTISEMENT_TYPE / Integer.SIZE, ~(1 << ADVERTISEMENT_TYPE % Integer.SIZE));
+        return filter;
+    }
+
+    private void set(String what, int level, int name, MemorySegment value) {
+        SystemCallException.check(
+                "the raw socket for neighbor advertisements cannot be " + what,
+                libc.setsockopt(fd, level, name, value));
+    }
+
+    @Override
+    public void listenFor(Collection<IpAddress> addresses) {
+        SystemCallException.check(
+                "cannot attach a filter to the raw socket for neighbor advertisements",
+                Bpf.attach(libc, fd, filter(List.copyOf(addresses))));
+    }
+
+    /**
+     * The BPF program that lets advertisements for these targets pass, if no router has forwarded them (RFC 4861 section
+     * 7.1.2). It sees a packet from its ICMPv6 header on.
+     * With too many addresses for one program, every packet passes. The reader compares them anyway.
+     */
+    static long[] filter(List<IpAddress> targets) {
+        if (targets.size() > MAX_ADDRESSES) {
+            return new long[] {Bpf.PASS};
+        }
+        LongStream.Builder program = LongStream.builder()
+                .add(Bpf.load(Bpf.LOAD_BYTE, Bpf.NETWORK_HEADER + HOP_LIMIT_OFFSET))
+                .add(Bpf.instruction(Bpf.JUMP_IF_EQUAL, 1, 0, Advertisement.HOP_LIMIT))
+                .add(Bpf.DROP);
+        for (IpAddress target : targets) {
+            Bpf.endIfEqual(program, TARGET_OFFSET, target.toBytes(), Bpf.PASS);
+        }
+        return program.add(Bpf.DROP).build().toArray();
+    }
+
+    @Override
+    Optional<AddressClaim> parse(ByteBuffer icmp) {
+        return NeighborDiscovery.parseAdvertisement(icmp);
+    }
+}

@@ -1,0 +1,150 @@
+package dev.holdfast.vrrp.engine.raw;
+
+import dev.holdfast.vrrp.engine.ffi.Ipv6Layouts;
+import dev.holdfast.vrrp.engine.ffi.Layouts;
+import dev.holdfast.vrrp.net.IpAddress;
+import dev.holdfast.vrrp.net.IpFamily;
+import dev.holdfast.vrrp.wire.Advertisement;
+import dev.holdfast.vrrp.wire.AdvertisementWriter;
+import dev.holdfast.vrrp.wire.HmacAuthentication;
+import dev.holdfast.vrrp.wire.Ipv4Header;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One advertisement, encoded once for each destination and sent many times; with an HMAC it is signed again each time.
+ * The source address travels with each message, so that instances with different sources share a socket and the kernel
+ * can't prefer a virtual address. Belongs to the thread that made it.
+ */
+public final class AdvertisementFrames implements AutoCloseable {
+    private static final int NANOS_PER_MILLI = 1_000_000;
+
+    private final Arena arena = Arena.ofConfined();
+    private final SendBatch.Message[] messages;
+    private final ByteBuffer[] contents;
+    private final IpAddress source;
+    private final List<IpAddress> destinations;
+    private final @Nullable HmacAuthentication hmac;
+
+    /**
+     * How the advertisements are addressed.
+     *
+     * @param source one of this host's addresses
+     * @param destinations the group or the peers; none: nothing is ever sent
+     * @param ifindex the interface to leave by
+     * @param hopLimit the TTL or hop limit to send with, 1..255
+     * @param pseudoHeader whether the checksum of version 3 over IPv4 covers the pseudo-header
+     * @param groupInChecksum whether the checksum uses the group instead of the peer
+     */
+    public record Addressing(
+            IpAddress source,
+            List<IpAddress> destinations,
+            int ifindex,
+            int hopLimit,
+            boolean pseudoHeader,
+            boolean groupInChecksum) {}
+
+    /**
+     * Encodes an advertisement.
+     *
+     * @param advertisement the content
+     * @param addressing the source and the destinations
+     * @param hmac what signs it; null if nothing does
+     * @param sender is notified of send errors
+     */
+    public AdvertisementFrames(
+            Advertisement advertisement,
+            Addressing addressing,
+            @Nullable HmacAuthentication hmac,
+            SendBatch.Sender sender) {
+        boolean signs = hmac != null && hmac.trailerLength() > 0;
+        int length = AdvertisementWriter.length(advertisement) + (signs ? HmacAuthentication.TRAILER_LENGTH : 0);
+        this.source = addressing.source();
+        this.destinations = addressing.destinations();
+        this.hmac = signs ? hmac : null;
+        this.messages = new SendBatch.Message[destinations.size()];
+        this.contents = new ByteBuffer[destinations.size()];
+        for (int i = 0; i < messages.length; i++) {
+            IpAddress destination = destinations.get(i);
+            int headerLength = destination.family() == IpFamily.IPV4 ? Ipv4Header.MIN_LENGTH : 0;
+            MemorySegment data = arena.allocate(headerLength + length, 8);
+            contents[i] = data.asSlice(headerLength).asByteBuffer();
+            AdvertisementWriter.encode(
+                    advertisement,
+                    source,
+                    addressing.groupInChecksum() && destination.family() == IpFamily.IPV4
+                            ? Advertisement.GROUP_IPV4
+                            : destination,
+                    addressing.pseudoHeader(),
+                    contents[i].duplicate());
+            messages[i] = new SendBatch.Message(message(data, destination, addressing), sender);
+        }
+    }
+
+    private MemorySegment message(MemorySegment data, IpAddress destination, Addressing addressing) {
+        int ifindex = addressing.ifindex();
+        return switch (source.family()) {
+            case IPV4 -> {
+                MemorySegment to = Layouts.sockaddrIn(arena, destination.low());
+                Ipv4Header.write(
+                        data.asByteBuffer(),
+                        RawSocket.TRAFFIC_CLASS_CONTROL,
+                        addressing.hopLimit(),
+                        source.low(),
+                        destination.low());
+                // Multicast uses the socket's interface. The route to a peer may depend on the source (ip rule).
+                yield destination.isMulticast()
+                        ? Layouts.message(arena, data, to)
+                        : Layouts.message(arena, data, to, source.low(), ifindex);
+            }
+            case IPV6 -> {
+                MemorySegment to = Ipv6Layouts.sockaddr(arena, destination.high(), destination.low(), ifindex);
+                yield Ipv6Layouts.message(arena, data, to, source.high(), source.low(), ifindex, addressing.hopLimit());
+            }
+        };
+    }
+
+    /** How many it goes to: the group, or each peer. */
+    public int destinations() {
+        return messages.length;
+    }
+
+    /** Queues it for every destination. */
+    public void post(SendBatch outbox, RawSocket socket) {
+        if (hmac != null) {
+            sign(hmac);
+        }
+        for (SendBatch.Message message : messages) {
+            outbox.post(socket, message);
+        }
+    }
+
+    /** Signs once and copies the trailer, because all peers must see the same sequence number. */
+    private void sign(HmacAuthentication signer) {
+        for (int i = 0; i < contents.length; i++) {
+            ByteBuffer signed = contents[i];
+            if (i == 0) {
+                // An Instant would allocate for each advertisement.
+                long utcMillis = System.currentTimeMillis();
+                signer.sign(
+                        signed,
+                        source.high(),
+                        source.low(),
+                        Math.floorDiv(utcMillis, 1000L),
+                        (int) Math.floorMod(utcMillis, 1000L) * NANOS_PER_MILLI);
+            } else {
+                int trailerAt = signed.limit() - HmacAuthentication.TRAILER_LENGTH;
+                signed.put(trailerAt, contents[0], trailerAt, HmacAuthentication.TRAILER_LENGTH);
+            }
+            AdvertisementWriter.updateChecksumForTrailer(signed, source, destinations.get(i));
+        }
+    }
+
+    @Override
+    public void close() {
+        arena.close();
+    }
+}

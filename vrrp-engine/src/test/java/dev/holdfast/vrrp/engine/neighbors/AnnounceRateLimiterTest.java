@@ -1,0 +1,22 @@
+package dev.holdfast.vrrp.engine.neighbors;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.vrrp.engine.loop.DeadlineQueue;
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+
+class AnnounceRateLimiterTest {
+    private static final long SECOND = Duration.ofSeconds(1).toNanos();
+
+    private final AnnounceRateLimiter pacer = new AnnounceRateLimiter(new DeadlineQueue(0, () -> 0));
+
+    @Test
+    void refreshesFiftyAddressesPerSecondAtAnyCount() {
+        for (int i = 0; i < 255; i++) {
+            assertThat(pacer.reserveRefresh(SECOND, 1)).isEqualTo(SECOND + i * SECOND / 50);
+        }
+        assertThat(pacer.reserveRefresh(7 * SECOND, 100)).isEqualTo(7 * SECOND);
+        assertThat(pacer.reserveRefresh(7 * SECOND, 1)).isEqualTo(9 * SECOND);
+    }
+}
