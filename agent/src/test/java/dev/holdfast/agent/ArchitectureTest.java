@@ -8,7 +8,7 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.library.dependencies.SlicesRuleDefinition;
 import dev.holdfast.config.loader.EffectiveSettings;
-import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.host.EnumDefaults;
 import dev.holdfast.vrrp.engine.ffi.Libc;
 import java.lang.foreign.Linker;
@@ -113,14 +113,14 @@ class ArchitectureTest {
     }
 
     @Test
-    void comparesWithObservePolicyOnlyInHealMode() {
+    void comparesWithObservePolicyOnlyInPolicy() {
         noClasses()
                 .that()
 
                 // EffectiveSettings and EnumDefaults choose that policy in place of an unknown one.
-                .doNotBelongToAnyOf(HealMode.class, EffectiveSettings.class, EnumDefaults.class)
+                .doNotBelongToAnyOf(RecoveryPolicy.class, EffectiveSettings.class, EnumDefaults.class)
                 .should()
-                .accessField(HealMode.class, "OBSERVE")
+                .accessField(RecoveryPolicy.class, "OBSERVE")
                 .check(MAIN_CLASSES);
     }
 

@@ -36,7 +36,7 @@ public record HoldfastConfig(
      */
     public boolean scriptsMayForce() {
         boolean fileTurnsHealingOff = local.overridden().contains(SettingKey.POLICY)
-                && !swarm.heal().mode().repairsAutomatically();
+                && !swarm.heal().policy().repairsAutomatically();
         return vrrp.scriptsMayForce() || !swarm.enabled() || fileTurnsHealingOff;
     }
 

@@ -1,6 +1,6 @@
 package dev.holdfast.config;
 
-import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.peer.SettingKey;
 import java.net.URI;
 import java.util.EnumMap;
@@ -19,7 +19,7 @@ import java.util.Set;
  */
 public record LocalSettings(
         Set<SettingKey> overridden,
-        Optional<HealMode> initialPolicy,
+        Optional<RecoveryPolicy> initialPolicy,
         Optional<AlertsConfig.Format> alertFormat,
         Optional<URI> initialAlertUrl) {
     /** Returns the values that this host publishes for the cluster-wide settings that have no value yet. */

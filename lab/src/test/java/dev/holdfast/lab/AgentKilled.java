@@ -16,7 +16,7 @@ import java.util.function.Predicate;
  * one force call, no matter how much the agent had recorded. The trial needs {@link SwarmTrial.Setup#withProxies}.
  */
 enum AgentKilled implements SwarmTrial.Scenario {
-    /** The agent has taken over the VIP, and is waiting for the hold time to pass. */
+    /** The agent has taken over the VIP, and is waiting for the recovery delay to pass. */
     HOLDING("agent killed while it waits") {
         @Override
         void awaitStep(SwarmTrial trial, Dockerd survivor) {
@@ -130,7 +130,7 @@ enum AgentKilled implements SwarmTrial.Scenario {
         trial.agent(survivor).awaitSwarmState("HAS_LEADER", SwarmTrial.RAFT);
         trial.took("leads again", restarted);
         trial.assertKept(survivor);
-        trial.waitOutHold();
+        trial.waitOutDelay();
         assertThat(trial.cluster().forceCalls())
                 .as("force calls that engines received")
                 .isOne();

@@ -52,7 +52,7 @@ enum ColdBoot implements SwarmTrial.Scenario {
             SwarmCluster.awaitLeader(List.of(only), trial.bootLimit());
             trial.took("healed", on);
             trial.assertKept(only);
-            trial.waitOutHold();
+            trial.waitOutDelay();
             trial.assertForces(1);
         }
     };
@@ -75,7 +75,7 @@ enum ColdBoot implements SwarmTrial.Scenario {
 
     private static void assertRecovered(SwarmTrial trial, Instant since, long forces) {
         trial.assertRecovered(since);
-        trial.waitOutHold();
+        trial.waitOutDelay();
         trial.assertForces(forces);
     }
 }

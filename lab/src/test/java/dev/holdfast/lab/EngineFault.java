@@ -91,7 +91,7 @@ enum EngineFault implements SwarmTrial.Scenario {
                     "m2 to be MASTER",
                     SwarmTrial.SOON,
                     () -> trial.manager(2).host().holds(Router.VIP));
-            trial.waitOutHold();
+            trial.waitOutDelay();
             trial.assertForces(0);
             trial.proxy(trial.manager(2)).intercept(Interceptor.NONE);
             Instant restored = Instant.now();
@@ -116,7 +116,7 @@ enum EngineFault implements SwarmTrial.Scenario {
     }
 
     private static void reconnectLostManagers(SwarmTrial trial, long forces) {
-        trial.waitOutHold();
+        trial.waitOutDelay();
         Instant restored = Instant.now();
         lost(trial).forEach(engine -> engine.host().link().restore());
         trial.assertRecovered(restored);

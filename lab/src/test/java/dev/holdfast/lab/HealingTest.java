@@ -166,7 +166,7 @@ class HealingTest {
         Dockerd second = engines.get(1);
         Await.until("b or c to lead", LIMIT, () -> Swarm.leads(second) || Swarm.leads(third));
         agentB.awaitSwarmState("HAS_LEADER", LIMIT);
-        // Wait for twice the hold time, so that any agent that was going to force would have done so.
+        // Wait for twice the recovery delay, so that any agent that was going to force would have done so.
         Await.holdsFor(
                 "two managers with a leader, and no force",
                 Duration.ofSeconds(10),

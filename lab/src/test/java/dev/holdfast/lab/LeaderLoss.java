@@ -93,7 +93,7 @@ enum LeaderLoss implements SwarmTrial.Scenario {
         trial.took("leader", injectedAt);
         createServiceDuringFault(
                 this == RESTARTED ? trial.managers() : others, "made-meanwhile-" + injectedAt.toEpochMilli());
-        trial.waitOutHold();
+        trial.waitOutDelay();
         Duration left = minimumDuration().minus(Duration.between(injectedAt, Instant.now()));
         if (left.isPositive()) {
             SwarmTrial.pass(left);

@@ -101,7 +101,7 @@ class LoadBalancerAfterForceTest {
                     Await.untilEqual(
                             "nodes that gossip", RepairsTest.REPAIR, () -> RepairsTest.gossipPeers(survivor), 4);
                     trial.took("gossip", back);
-                    trial.waitOutHold();
+                    trial.waitOutDelay();
                     trial.assertForces(1);
                     awaitWorkerReached(trial, survivor);
                 });
@@ -125,7 +125,7 @@ class LoadBalancerAfterForceTest {
                     agent.restart();
                     awaitWorkerReached(trial, survivor);
                     agent.awaitSwarmState("HAS_LEADER", SwarmTrial.SOON);
-                    trial.waitOutHold();
+                    trial.waitOutDelay();
                     trial.assertForces(1);
                     trial.assertKept(survivor);
                     assertThat(survivor.host().read("state/heal-journal.jsonl").lines())

@@ -24,7 +24,7 @@ enum NetworkFault implements SwarmTrial.Scenario {
                 QuorumLoss.awaitRecovery(trial, others.getFirst(), since);
             }
             trial.agent(leader).awaitRefusal("manager-may-be-blocked", Await.LIMIT);
-            trial.waitOutHold();
+            trial.waitOutDelay();
             trial.assertForces(quorumLeft ? 0 : 1);
             restored(trial);
             trial.assertForces(quorumLeft ? 0 : 1);
@@ -46,7 +46,7 @@ enum NetworkFault implements SwarmTrial.Scenario {
                 trial.took("leader", since);
             }
             trial.agent(leader).awaitRefusal("witness-unreachable", Await.LIMIT);
-            trial.waitOutHold();
+            trial.waitOutDelay();
             trial.assertForces(0);
             restored(trial);
             trial.assertForces(0);
@@ -65,7 +65,7 @@ enum NetworkFault implements SwarmTrial.Scenario {
                 host.exec("ip", "route", "add", other.host().address(), "dev", "overlap");
             }
             trial.agent(leader).awaitRefusal("manager-may-be-blocked", Await.LIMIT);
-            trial.waitOutHold();
+            trial.waitOutDelay();
             trial.assertForces(0);
             host.exec("ip", "link", "delete", "overlap");
             restored(trial);
@@ -92,7 +92,7 @@ enum NetworkFault implements SwarmTrial.Scenario {
                                     .replace("/24", "/32")));
             setPrefix(host, 24, 32, gateway);
             trial.agent(leader).awaitRefusal("manager-may-be-blocked", Await.LIMIT);
-            trial.waitOutHold();
+            trial.waitOutDelay();
             trial.assertForces(0);
             setPrefix(host, 32, 24, gateway);
             restored(trial);
@@ -136,7 +136,7 @@ enum NetworkFault implements SwarmTrial.Scenario {
                     "net.ipv4.conf.eth0.proxy_arp_pvlan=1",
                     "net.ipv4.neigh.eth0.proxy_delay=0");
             trial.agent(leader).awaitRefusal("manager-may-be-blocked", Await.LIMIT);
-            trial.waitOutHold();
+            trial.waitOutDelay();
             trial.assertForces(0);
             gateway.exec("sysctl", "-qw", "net.ipv4.conf.eth0.proxy_arp_pvlan=0");
             others.forEach(other -> other.exec("nft", "delete table arp late"));
@@ -180,7 +180,7 @@ enum NetworkFault implements SwarmTrial.Scenario {
         Instant restored = Instant.now();
         trial.cluster().network().restore();
         trial.assertRecovered(restored);
-        trial.waitOutHold();
+        trial.waitOutDelay();
         // The isolated manager kept starting elections, so its return may still depose the leader.
         trial.cluster().awaitAllManagers(Await.LIMIT);
     }

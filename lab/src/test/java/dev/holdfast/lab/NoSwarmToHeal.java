@@ -166,7 +166,7 @@ enum NoSwarmToHeal implements SwarmTrial.Scenario {
             Command.run("sh", "-c", "rm -r $0 && mv $0.backup $0", directory).orThrow();
             restored.restart(trial.lab());
             trial.agent(restored).awaitRefusal("raft-state-from-backup", trial.bootLimit());
-            trial.waitOutHold();
+            trial.waitOutDelay();
             Instant reconnected = Instant.now();
             lost.host().link().restore();
             trial.assertRecovered(reconnected);
@@ -230,7 +230,7 @@ enum NoSwarmToHeal implements SwarmTrial.Scenario {
         trial.stopTracking(engine);
         trial.agent(engine).awaitSwarmState(state, Await.LIMIT);
         trial.agent(engine).awaitRefusal(refusal, Await.LIMIT);
-        trial.waitOutHold();
+        trial.waitOutDelay();
         assertThat(trial.agent(engine).swarmStateIs(state)).as(state).isTrue();
         assertThat(engine.mutatingCalls())
                 .as("calls that could have changed something")

@@ -104,13 +104,13 @@ record Partition(int first, int managers, Witness witness) implements SwarmTrial
             }
             Swarm.createService(recoveringManager, "made-meanwhile-on-side-" + (side + 1), 1);
         }
-        // Let each side that must not force notice that it has no leader, and then wait for its hold time.
+        // Let each side that must not force notice that it has no leader, and then wait for its recovery delay.
         for (int side : List.of(0, 1)) {
             if (!isQuorum(side) && !healing().contains(side)) {
                 trial.agent(sides.get(side).getFirst()).awaitRefusal("witness-unreachable", SwarmTrial.RAFT);
             }
         }
-        trial.waitOutHold();
+        trial.waitOutDelay();
         trial.assertForces(healing().size());
 
         Instant restored = Instant.now();
@@ -127,7 +127,7 @@ record Partition(int first, int managers, Witness witness) implements SwarmTrial
         } else {
             observe(trial, made);
         }
-        trial.waitOutHold();
+        trial.waitOutDelay();
         trial.assertForces(healing().size());
     }
 

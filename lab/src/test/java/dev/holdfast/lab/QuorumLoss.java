@@ -24,8 +24,8 @@ enum QuorumLoss implements SwarmTrial.Scenario {
 
     private static final Duration APART = Duration.ofSeconds(20);
     /**
-     * The time allowed for a recovery after the hold time. Docker stops its tasks before it responds to the force call,
-     * which takes half a minute, or twice that on a busy machine. The report has the measured time.
+     * The time allowed for a recovery after the recovery delay. Docker stops its tasks before it responds to the force
+     * call, which takes half a minute, or twice that on a busy machine. The report has the measured time.
      */
     private static final Duration REACTION = Duration.ofSeconds(60);
 
@@ -47,7 +47,7 @@ enum QuorumLoss implements SwarmTrial.Scenario {
         trial.assertForces(1);
         Instant back = comeBack(lost, survivor);
         trial.assertRecovered(back);
-        trial.waitOutHold();
+        trial.waitOutDelay();
         trial.assertForces(1);
     }
 
@@ -77,7 +77,7 @@ enum QuorumLoss implements SwarmTrial.Scenario {
         awaitRecovery(trial, survivor, since, REACTION);
     }
 
-    /** Waits for the recovery, with a custom limit on the time that it may take after the hold time. */
+    /** Waits for the recovery, with a custom limit on the time that it may take after the recovery delay. */
     static void awaitRecovery(SwarmTrial trial, Dockerd survivor, Instant since, Duration reactionLimit) {
         // Start measuring when Docker reports the loss, because it takes up to half a minute to notice that its leader
         // is gone and to attempt an election.
@@ -97,7 +97,7 @@ enum QuorumLoss implements SwarmTrial.Scenario {
         trial.assertKept(survivor);
         assertThat(reaction)
                 .as("the time from noticing the lost quorum to becoming leader")
-                .isLessThanOrEqualTo(trial.hold().plus(reactionLimit));
+                .isLessThanOrEqualTo(trial.recoveryDelay().plus(reactionLimit));
     }
 
     private Instant comeBack(List<Dockerd> lost, Dockerd leader) {

@@ -33,7 +33,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class SwarmMatrixSoakTest {
     private static final int LEADER_LOSSES = 20;
     /** The default of {@code swarm.heal.hold}. */
-    private static final Duration USUAL_HOLD = Duration.ofSeconds(30);
+    private static final Duration USUAL_RECOVERY_DELAY = Duration.ofSeconds(30);
 
     private static <T> Stream<Arguments> with(T[] scenarios, Integer... managers) {
         return Arrays.stream(managers)
@@ -111,7 +111,7 @@ class SwarmMatrixSoakTest {
                     .isTrue();
             SwarmCluster.awaitLeader(trial.managersExcept(List.of(master)), SwarmTrial.RAFT);
             trial.agent(master).awaitSwarmState("NO_LEADER", SwarmTrial.RAFT);
-            SwarmTrial.pass(trial.hold().plus(SwarmTrial.SOON));
+            SwarmTrial.pass(trial.recoveryDelay().plus(SwarmTrial.SOON));
             trial.assertForces(0);
             trial.assertRecovered(master.host().link().restore());
             trial.assertForces(0);
@@ -129,7 +129,7 @@ class SwarmMatrixSoakTest {
             trial.cluster().network().dropOutgoing(master.host(), SwarmCluster.hosts(others));
             SwarmCluster.awaitLeader(others, SwarmTrial.RAFT);
             trial.agent(master).awaitSwarmState("NO_LEADER", SwarmTrial.RAFT);
-            SwarmTrial.pass(trial.hold().plus(SwarmTrial.SOON));
+            SwarmTrial.pass(trial.recoveryDelay().plus(SwarmTrial.SOON));
             trial.assertForces(0);
             trial.agent(master).awaitRefusal("manager-may-be-blocked", SwarmTrial.SOON);
             // Their advertisements stop, but they still have the quorum.
@@ -138,7 +138,7 @@ class SwarmMatrixSoakTest {
             trial.assertForces(0);
             trial.agent(master).terminate();
             trial.agent(master).restart();
-            SwarmTrial.pass(trial.hold().plus(Duration.ofMinutes(1)));
+            SwarmTrial.pass(trial.recoveryDelay().plus(Duration.ofMinutes(1)));
             trial.assertForces(0);
             others.forEach(engine -> trial.agent(engine).restart());
             trial.cluster().network().restore();
@@ -178,7 +178,7 @@ class SwarmMatrixSoakTest {
             host.link().unplug();
             QuorumLoss.awaitRecovery(trial, trial.manager(2), Instant.now());
             trial.agent(preferred).awaitSwarmState("NO_LEADER", SwarmTrial.RAFT);
-            trial.waitOutHold();
+            trial.waitOutDelay();
             host.exec("iptables", "-I", "OUTPUT", "-p", "tcp", "--dport", "2377", "-j", "REJECT");
             host.link().plug();
             Await.holdsFor("m2 to keep the VIP", SwarmTrial.SOON, () -> !host.holds(Router.VIP));
@@ -197,13 +197,14 @@ class SwarmMatrixSoakTest {
         SwarmTrial.run("the recovering manager is lost while the others return", lab, Setup.of(3), trial -> {
             Dockerd recoveringManager = trial.manager(1);
             Dockerd last = trial.manager(3);
-            // A service that is lost with m1 gives the others a reason to force as soon as the hold time has passed.
+            // A service that is lost with m1 gives the others a reason to force as soon as the recovery delay has
+            // passed.
             trial.managersExcept(List.of(recoveringManager))
                     .forEach(engine -> setAvailability(recoveringManager, engine, "pause"));
             Swarm.createService(recoveringManager, "single", 1);
             trial.managersExcept(List.of(recoveringManager))
                     .forEach(engine -> setAvailability(recoveringManager, engine, "active"));
-            trial.waitOutHold();
+            trial.waitOutDelay();
             QuorumLoss.loseAndRecover(trial, trial.managersExcept(List.of(recoveringManager)));
             trial.configure(last, "heal.patience = 10m");
             Swarm.createSecret(recoveringManager, "later", "made after the force");
@@ -343,7 +344,7 @@ class SwarmMatrixSoakTest {
                     SwarmTrial.REJOIN,
                     () -> trial.cluster().forceCalls() > 0);
             SwarmCluster.awaitLeader(survivors, SwarmTrial.RAFT);
-            SwarmTrial.pass(trial.hold().plus(SwarmTrial.SOON));
+            SwarmTrial.pass(trial.recoveryDelay().plus(SwarmTrial.SOON));
             trial.assertForces(1);
             lost.forEach(engine -> engine.host().link().restore());
             trial.assertRecovered(Instant.now());
@@ -364,7 +365,7 @@ class SwarmMatrixSoakTest {
                     "m1 to expect m2 back",
                     SwarmTrial.REJOIN,
                     () -> trial.agent(survivor).command("status", "localhost").contains("was shut down"));
-            trial.waitOutHold();
+            trial.waitOutDelay();
             leaving.host().link().restore();
             trial.powerOn(List.of(leaving));
             trial.assertRecovered(Instant.now());
@@ -425,7 +426,7 @@ class SwarmMatrixSoakTest {
     @ParameterizedTest(name = "{0}, {1} managers")
     @MethodSource("coldBoots")
     void forcesAfterColdBootOnlyIfOthersStayAway(ColdBoot boot, int managers, Lab lab) throws Exception {
-        run(boot.text, lab, Setup.of(managers).withHold(USUAL_HOLD), boot);
+        run(boot.text, lab, Setup.of(managers).withRecoveryDelay(USUAL_RECOVERY_DELAY), boot);
     }
 
     @ParameterizedTest(name = "{0}")

@@ -39,25 +39,25 @@ final class SwarmTrial {
      * @param proxies whether each agent reaches Docker through a {@link SwarmTrial#proxy proxy}
      * @param served whether a {@link ServiceClient} and its services run during the trial
      */
-    record Setup(int managers, int workers, Duration hold, boolean proxies, boolean served) {
+    record Setup(int managers, int workers, Duration recoveryDelay, boolean proxies, boolean served) {
         static Setup of(int managers) {
             return new Setup(managers, 0, Duration.ofSeconds(5), false, false);
         }
 
         Setup withWorkers(int count) {
-            return new Setup(managers, count, hold, proxies, served);
+            return new Setup(managers, count, recoveryDelay, proxies, served);
         }
 
-        Setup withHold(Duration time) {
+        Setup withRecoveryDelay(Duration time) {
             return new Setup(managers, workers, time, proxies, served);
         }
 
         Setup withProxies() {
-            return new Setup(managers, workers, hold, true, served);
+            return new Setup(managers, workers, recoveryDelay, true, served);
         }
 
         Setup withClient() {
-            return new Setup(managers, workers, hold, proxies, true);
+            return new Setup(managers, workers, recoveryDelay, proxies, true);
         }
     }
 
@@ -225,7 +225,7 @@ final class SwarmTrial {
             """.formatted(
                         secondMaster == null ? "" : secondInstance(engine),
                         setup.proxies() ? proxy(engine).url() : engine.url(),
-                        setup.hold().toSeconds(),
+                        setup.recoveryDelay().toSeconds(),
                         BOOT_GRACE.toSeconds(),
                         engine.restartSetting(),
                         swarm);
@@ -339,7 +339,7 @@ final class SwarmTrial {
 
     /** Returns how long a host that boots alone may take to recover the Swarm, counted from power-on. */
     Duration bootLimit() {
-        return BOOT_GRACE.plus(hold()).plus(RAFT);
+        return BOOT_GRACE.plus(recoveryDelay()).plus(RAFT);
     }
 
     // ---- the Swarm
@@ -352,8 +352,8 @@ final class SwarmTrial {
         return cluster;
     }
 
-    Duration hold() {
-        return setup.hold();
+    Duration recoveryDelay() {
+        return setup.recoveryDelay();
     }
 
     List<Dockerd> managers() {
@@ -400,11 +400,13 @@ final class SwarmTrial {
 
     // ---- assertions
 
-    /** Waits for the hold time and a few polls, and asserts that no agent has forced a new cluster meanwhile. */
-    void waitOutHold() {
+    /** Waits for the recovery delay and a few polls, and asserts that no agent has forced a new cluster meanwhile. */
+    void waitOutDelay() {
         long forces = cluster.forceCalls();
-        pass(hold().plusSeconds(6));
-        assertThat(cluster.forceCalls()).as("force calls after the hold").isEqualTo(forces);
+        pass(recoveryDelay().plusSeconds(6));
+        assertThat(cluster.forceCalls())
+                .as("force calls after the recovery delay")
+                .isEqualTo(forces);
     }
 
     /** Lets time pass, for scenarios in which the duration itself is under test. */

@@ -35,7 +35,7 @@ class SwarmTrialsTest {
             trial.agent(only).restart();
             SwarmCluster.awaitLeader(List.of(only), Await.LIMIT);
             trial.agent(only).awaitSwarmState("HAS_LEADER", Await.LIMIT);
-            trial.waitOutHold();
+            trial.waitOutDelay();
             trial.assertForces(1);
             trial.assertKept(only);
         });

@@ -128,7 +128,7 @@ class WhatIfOnHostsTest {
             Supplier<Set<String>> withoutTask = () -> Stream.of("pinned", "free", "web")
                     .filter(name -> !runs(name, left))
                     .collect(Collectors.toSet());
-            trial.waitOutHold();
+            trial.waitOutDelay();
             Await.untilEqual("services without a task", SwarmTrial.REJOIN, withoutTask, stopped);
             trial.assertForces(plan.equals("force") ? 1 : 0);
         });

@@ -14,7 +14,7 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import dev.holdfast.swarm.api.Mutating;
-import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.host.EnumDefaults;
 import java.nio.file.Files;
 import org.junit.jupiter.api.Test;
@@ -91,7 +91,7 @@ class ArchitectureTest {
                 .and()
                 .doNotBelongToAnyOf(EnumDefaults.class)
                 .should()
-                .accessField(HealMode.class, "OBSERVE")
+                .accessField(RecoveryPolicy.class, "OBSERVE")
                 .check(CLASSES);
     }
 

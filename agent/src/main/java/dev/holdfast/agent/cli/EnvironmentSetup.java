@@ -16,7 +16,7 @@ import dev.holdfast.config.loader.EffectiveSettings;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.keepalived.ConfigLoader;
 import dev.holdfast.peer.ClusterSecret;
-import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.host.StateDirectory;
 import dev.holdfast.vrrp.engine.advertisement.ObservedAdvertisement;
 import dev.holdfast.vrrp.engine.host.InterfaceInfo;
@@ -84,7 +84,7 @@ record EnvironmentSetup(Output output, Path file, Map<String, String> environmen
                 settings.get(Variable.TOKEN, ClusterSecret::parse).orElseThrow();
         Optional<URI> alerts = settings.get(Variable.ALERTS, EffectiveSettings::parseSharedAlertUrl)
                 .flatMap(url -> url);
-        Optional<HealMode> policy = settings.get(Variable.POLICY, EffectiveSettings::parsePolicy);
+        Optional<RecoveryPolicy> policy = settings.get(Variable.POLICY, EffectiveSettings::parsePolicy);
         IpAddress vip =
                 settings.get(Variable.VIP, VipAddress::parse).orElseThrow().address();
         int id = settings.get(Variable.VIRTUAL_ROUTER_ID, InitWizard::parseRouterId)
@@ -120,7 +120,7 @@ record EnvironmentSetup(Output output, Path file, Map<String, String> environmen
      * Adds the policy to the draft. Prints a warning if the draft, which was copied from this host's previous file or
      * from the cluster, already has a different initial policy.
      */
-    private void writePolicy(HealMode policy, ConfigDraft draft) throws ConfigException, IOException {
+    private void writePolicy(RecoveryPolicy policy, ConfigDraft draft) throws ConfigException, IOException {
         if (draft.check()
                 .config()
                 .local()

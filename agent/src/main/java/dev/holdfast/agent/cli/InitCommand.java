@@ -18,7 +18,7 @@ import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.keepalived.KeepalivedImporter;
 import dev.holdfast.peer.ClusterSecret;
-import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.config.SwarmConfig;
 import dev.holdfast.swarm.host.DefaultGateway;
 import dev.holdfast.vrrp.engine.status.EngineException;
@@ -122,8 +122,8 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
             return ExitCode.USAGE;
         }
         try {
-            PolicyChoice policy = new PolicyChoice(
-                    EffectiveSettings.parsePolicy(parsed.matchedOptionValue("--policy", HealMode.GUARDED.label())));
+            PolicyChoice policy = new PolicyChoice(EffectiveSettings.parsePolicy(
+                    parsed.matchedOptionValue("--policy", RecoveryPolicy.GUARDED.label())));
             boolean hasExistingConfig = !file.equals(STDOUT) && ConfigDraft.hasSettings(file);
             boolean force = parsed.hasMatchedOption("--force");
             if (hasExistingConfig && !force) {

@@ -9,7 +9,7 @@ import dev.holdfast.agent.runtime.DefaultPaths;
 import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.keepalived.ConfigLoader;
-import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -208,9 +208,9 @@ class InitCommandTest {
                 .isEqualTo(ExitCode.DONE);
 
         assertThat(out.toString())
-                .startsWith(new PolicyChoice(HealMode.MANUAL).describe(Optional.empty()) + "Wrote " + file);
+                .startsWith(new PolicyChoice(RecoveryPolicy.MANUAL).describe(Optional.empty()) + "Wrote " + file);
         HoldfastConfig config = ConfigLoader.loadForCheck(file).config();
-        assertThat(config.swarm().heal().mode()).isEqualTo(HealMode.MANUAL);
+        assertThat(config.swarm().heal().policy()).isEqualTo(RecoveryPolicy.MANUAL);
         assertThat(config.local().overridden()).isEmpty();
     }
 

@@ -41,7 +41,7 @@ class StatusAndHealCommandsTest {
             {"state": "NO_LEADER", "detail": "no leader, it says", "wouldForce": true, "advertise": "10.0.0.1",
              "reason": "quorum-lost", "explanation": "new cluster",
              "managers": [{"name": "b (10.0.0.2:2377)", "liveness": "silent"}],
-             "overridden": [{"reason": "hold", "text": "the Swarm has no leader, but the hold time has not elapsed yet"}]}""";
+             "overridden": [{"reason": "recovery-delay", "text": "the Swarm has no leader, but the recovery delay has not elapsed yet"}]}""";
     private static final String PREVIEW_REFUSED = """
             {"state": "HAS_LEADER", "detail": "2 managers", "wouldForce": false, "advertise": null,
              "reason": "has-leader", "explanation": "the Swarm has a leader", "managers": [], "overridden": []}""";
@@ -196,7 +196,7 @@ class StatusAndHealCommandsTest {
         assertThat(receivedCommands).containsOnly("heal-preview");
         assertThat(err.toString()).contains("the recovery was not confirmed");
         assertThat(out.toString())
-                .contains("10.0.0.1", "b (10.0.0.2:2377): unreachable", "[hold]", "Overridden safety check");
+                .contains("10.0.0.1", "b (10.0.0.2:2377): unreachable", "[recovery-delay]", "Overridden safety check");
 
         assertThat(run(answering("yes"), "heal", "now")).isEqualTo(ExitCode.DONE);
         assertThat(run(Terminal.NON_INTERACTIVE, "heal", "now", "--yes")).isEqualTo(ExitCode.DONE);

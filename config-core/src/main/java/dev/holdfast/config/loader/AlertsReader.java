@@ -7,7 +7,7 @@ import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.config.report.Position;
 import dev.holdfast.config.script.Command;
 import dev.holdfast.config.script.UnsafeScriptPath.ScriptWritePolicy;
-import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.peer.SettingKey;
 import java.io.IOException;
 import java.net.URI;
@@ -34,7 +34,7 @@ final class AlertsReader {
      * @param overridden the cluster-wide settings for which the file has a value of its own
      */
     static LocalSettings readLocalSettings(
-            HoconSection alerts, Set<SettingKey> overridden, Optional<HealMode> initialPolicy) {
+            HoconSection alerts, Set<SettingKey> overridden, Optional<RecoveryPolicy> initialPolicy) {
         return new LocalSettings(
                 overridden,
                 initialPolicy,

@@ -3,7 +3,7 @@ package dev.holdfast.config.loader;
 import dev.holdfast.config.AlertsConfig;
 import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.config.LocalSettings;
-import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.config.SwarmConfig;
 import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.core.peer.ClusterSetting;
@@ -37,7 +37,7 @@ public record EffectiveSettings(SwarmConfig swarm, AlertsConfig alerts, LocalSet
             if (!file.local().overridden().contains(setting.key())) {
                 // A policy of a newer version may forbid healing.
                 EffectiveSettings fallback = setting.key() == SettingKey.POLICY
-                        ? settings.with(SettingKey.POLICY, HealMode.OBSERVE.label())
+                        ? settings.with(SettingKey.POLICY, RecoveryPolicy.OBSERVE.label())
                         : settings;
                 settings = settings.withIfValid(setting).orElse(fallback);
             }
@@ -63,7 +63,7 @@ public record EffectiveSettings(SwarmConfig swarm, AlertsConfig alerts, LocalSet
     public EffectiveSettings with(SettingKey key, String value) {
         return switch (key) {
             case UNKNOWN -> throw new IllegalArgumentException("the running agent does not support this setting");
-            case POLICY -> new EffectiveSettings(swarm.withMode(parsePolicy(value)), alerts, local);
+            case POLICY -> new EffectiveSettings(swarm.withPolicy(parsePolicy(value)), alerts, local);
             case WITNESSES -> new EffectiveSettings(swarm.withWitnesses(parseWitnesses(value)), alerts, local);
             case ALERTS -> {
                 Optional<AlertsConfig.Webhook> webhook = parseSharedAlertUrl(value)
@@ -77,7 +77,7 @@ public record EffectiveSettings(SwarmConfig swarm, AlertsConfig alerts, LocalSet
     public String value(SettingKey key) {
         return switch (key) {
             case UNKNOWN -> "";
-            case POLICY -> swarm.heal().mode().label();
+            case POLICY -> swarm.heal().policy().label();
             case WITNESSES ->
                 swarm.heal().effectiveWitnesses().stream()
                         .map(Witness::toString)
@@ -94,8 +94,8 @@ public record EffectiveSettings(SwarmConfig swarm, AlertsConfig alerts, LocalSet
      *
      * @throws IllegalArgumentException with a message that lists the accepted names
      */
-    public static HealMode parsePolicy(String value) {
-        return LabeledEnum.parse(HealMode.class, value)
+    public static RecoveryPolicy parsePolicy(String value) {
+        return LabeledEnum.parse(RecoveryPolicy.class, value)
                 .orElseThrow(() -> new IllegalArgumentException("the policy must be guarded, manual or observe"));
     }
 

@@ -6,7 +6,7 @@ import dev.holdfast.config.script.Command;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.config.HealConfig;
 import dev.holdfast.swarm.core.config.HealConfig.RejoinMode;
-import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.config.SwarmConfig;
 import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.vrrp.net.IpAddress;
@@ -29,7 +29,7 @@ final class SwarmReader {
     /** Describes a valid value in error messages. */
     static final String ACCEPTED_WITNESSES = "a list, each item " + Witness.ACCEPTED + ", but not a VIP";
 
-    private static final Duration MIN_HOLD = Duration.ofMillis(100);
+    private static final Duration MIN_RECOVERY_DELAY = Duration.ofMillis(100);
     private static final Duration MIN_BACKOFF = HealConfig.defaults().backoffMin();
     private static final Duration DAY = Duration.ofDays(1);
     private static final Duration HOUR = Duration.ofHours(1);
@@ -37,7 +37,7 @@ final class SwarmReader {
     private final ConfigReport report;
     private final Map<String, String> environment;
 
-    private Optional<HealMode> initialPolicy = Optional.empty();
+    private Optional<RecoveryPolicy> initialPolicy = Optional.empty();
 
     SwarmReader(ConfigReport report, Map<String, String> environment) {
         this.report = report;
@@ -72,15 +72,15 @@ final class SwarmReader {
     }
 
     /** Returns the value of {@code heal.initial-policy}, once {@link #read} has run. */
-    Optional<HealMode> initialPolicy() {
+    Optional<RecoveryPolicy> initialPolicy() {
         return initialPolicy;
     }
 
     private HealConfig readHeal(HoconSection heal, Set<InetAddress> vips, boolean isDefaultSocket) {
-        HealMode ownOrDefault = heal.read("policy", ValueType.oneOf(HealMode.class));
-        initialPolicy = heal.readOptional("initial-policy", ValueType.oneOf(HealMode.class));
-        HealMode policy = heal.has("policy") ? ownOrDefault : initialPolicy.orElse(ownOrDefault);
-        Duration hold = heal.read("hold", ValueType.duration(MIN_HOLD, HOUR));
+        RecoveryPolicy ownOrDefault = heal.read("policy", ValueType.oneOf(RecoveryPolicy.class));
+        initialPolicy = heal.readOptional("initial-policy", ValueType.oneOf(RecoveryPolicy.class));
+        RecoveryPolicy policy = heal.has("policy") ? ownOrDefault : initialPolicy.orElse(ownOrDefault);
+        Duration recoveryDelay = heal.read("hold", ValueType.duration(MIN_RECOVERY_DELAY, HOUR));
         List<HoconSection.ListItem<Witness>> witnesses =
                 heal.readList("witnesses", ACCEPTED_WITNESSES, text -> parseWitness(text, vips));
         HoconSection backoff = heal.section("backoff");
@@ -93,7 +93,7 @@ final class SwarmReader {
         heal.rejectUnknownKeys();
         return new HealConfig(
                 policy,
-                hold,
+                recoveryDelay,
                 HoconSection.ListItem.values(witnesses),
                 MIN_BACKOFF,
                 maxBackoff,

@@ -27,7 +27,7 @@ import dev.holdfast.config.script.Command;
 import dev.holdfast.config.script.UnsafeScriptPath;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.config.HealConfig;
-import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.config.SwarmConfig;
 import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.core.peer.SettingKey;
@@ -205,8 +205,8 @@ class HoconLoaderTest {
                         InetAddress.ofLiteral("fd00::72"),
                         InetAddress.ofLiteral("fd00::70"));
         HealConfig heal = swarm.heal();
-        assertThat(heal.mode()).isEqualTo(HealMode.OBSERVE);
-        assertThat(heal.hold()).hasSeconds(45);
+        assertThat(heal.policy()).isEqualTo(RecoveryPolicy.OBSERVE);
+        assertThat(heal.recoveryDelay()).hasSeconds(45);
         assertThat(heal.witnesses())
                 .containsExactly(
                         new Witness.Gateway(),
@@ -666,7 +666,7 @@ class HoconLoaderTest {
         assertThat(instance.spec().advertisementInterval()).hasMillis(500);
         assertThat(instance.spec().vipLifetime()).hasMinutes(2);
         assertThat(instance.hooks().any().getFirst().timeout()).contains(Duration.ofDays(1));
-        assertThat(config.swarm().heal().hold()).hasSeconds(45);
+        assertThat(config.swarm().heal().recoveryDelay()).hasSeconds(45);
     }
 
     @Test

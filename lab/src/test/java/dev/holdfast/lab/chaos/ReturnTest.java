@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 class ReturnTest {
 
     @Test
-    void startsNoTaskBesideItsPredecessorAndOnlyWarnsInObserveMode(Lab lab) {
+    void startsNoTaskBesideItsPredecessorAndOnlyWarnsUnderObservePolicy(Lab lab) {
         NamespaceTestbed testbed = new NamespaceTestbed(lab, FailoverTool.HOLDFAST);
         ChaosCluster cluster = new ChaosCluster(lab, testbed);
         Checker checker = new Checker(cluster);

@@ -9,7 +9,7 @@ import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
-import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.recovery.Recovery;
@@ -60,10 +60,10 @@ class ArchitectureTest {
     }
 
     @Test
-    void comparesWithObservePolicyOnlyInHealMode() {
+    void comparesWithObservePolicyOnlyInPolicy() {
         noClasses()
                 .that()
-                .doNotBelongToAnyOf(HealMode.class)
+                .doNotBelongToAnyOf(RecoveryPolicy.class)
                 .should()
                 .accessFieldWhere(DescribedPredicate.describe(
                         "it is OBSERVE", access -> access.getName().equals("OBSERVE")))

@@ -9,7 +9,7 @@ import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.HealConfig;
-import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.config.SwarmConfig;
 import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.core.gate.Gate;
@@ -132,7 +132,7 @@ public final class WorldBuilder {
                         /* lastLogIndex= */ 0),
                 AgentReport.Containers.EMPTY,
                 new AgentReport.Healing(
-                        HealMode.GUARDED,
+                        RecoveryPolicy.GUARDED,
                         Optional.ofNullable(intent),
                         /* blocker= */ Optional.empty(),
                         /* foreignForce= */ Optional.empty(),
@@ -295,8 +295,8 @@ public final class WorldBuilder {
         SwarmConfig swarm = world.config();
         HealConfig heal = swarm.heal();
         HealConfig changed = new HealConfig(
-                heal.mode(),
-                heal.hold(),
+                heal.policy(),
+                heal.recoveryDelay(),
                 witnesses,
                 heal.backoffMin(),
                 heal.backoffMax(),
@@ -313,7 +313,7 @@ public final class WorldBuilder {
     }
 
     /** Reloads the configuration with the given policy. */
-    public WorldBuilder withHealMode(HealMode mode) {
-        return apply(new Observation.ConfigReloaded(world().config().withMode(mode)));
+    public WorldBuilder withPolicy(RecoveryPolicy policy) {
+        return apply(new Observation.ConfigReloaded(world().config().withPolicy(policy)));
     }
 }

@@ -12,7 +12,7 @@ import dev.holdfast.swarm.core.cluster.DroppedChange;
 import dev.holdfast.swarm.core.cluster.OverlayOutcome;
 import dev.holdfast.swarm.core.cluster.PortOutcome;
 import dev.holdfast.swarm.core.cluster.Reachability;
-import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.peer.AddressReport;
 import dev.holdfast.swarm.core.peer.MemberList;
 import dev.holdfast.swarm.core.peer.PeerReply;
@@ -44,7 +44,7 @@ public final class EnumDefaults extends SimpleModule {
             PeerReply.Forecast.Verdict.UNKNOWN,
             // Other hosts wait for an unknown action to end, but do not assume that its host is recovering the Swarm.
             Action.UNPIN,
-            HealMode.OBSERVE,
+            RecoveryPolicy.OBSERVE,
             DataLocation.LOCAL,
             // With these defaults, a node neither leaves the Swarm nor gains privileges.
             PeerReply.NodeStatus.Kind.REACHABLE,

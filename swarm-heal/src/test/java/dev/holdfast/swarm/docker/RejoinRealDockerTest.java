@@ -137,8 +137,8 @@ class RejoinRealDockerTest {
     private static SwarmConfig withForcedRejoin() {
         HealConfig defaults = CONFIG.heal();
         HealConfig heal = new HealConfig(
-                defaults.mode(),
-                defaults.hold(),
+                defaults.policy(),
+                defaults.recoveryDelay(),
                 defaults.witnesses(),
                 defaults.backoffMin(),
                 defaults.backoffMax(),

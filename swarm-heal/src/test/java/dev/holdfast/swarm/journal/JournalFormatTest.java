@@ -92,7 +92,7 @@ class JournalFormatTest {
     void keepsFormatOfNotesAndOfEveryKindOfDecision() throws IOException {
         List<Plan> plans = List.of(
                 Plan.nothingToDo(),
-                new Plan.Wait(Reason.HOLD, "detail", clock.timestamp()),
+                new Plan.Wait(Reason.RECOVERY_DELAY, "detail", clock.timestamp()),
                 new Plan.Refuse(Reason.WITNESS_UNREACHABLE, "detail"),
                 DEMOTION,
                 new Plan.WouldAct(DEMOTION));

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.holdfast.swarm.InMemoryStateDirectory;
 import dev.holdfast.swarm.SwarmFixtures;
-import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.plan.Plan;
@@ -28,13 +28,13 @@ import org.junit.jupiter.params.provider.CsvSource;
  * bookkeeping of the epoch. The epoch counts the forced recoveries, starting at 0.
  *
  * <p>The agent runs on m1, one of two managers. {@code loseLeader()} fails the leader m2 and makes m1 the VRRP
- * MASTER. Under the default policy, GUARDED, a MASTER forces by itself after 30 s (the "hold"). Tests prevent
+ * MASTER. Under the default policy, GUARDED, a MASTER forces by itself after 30 s (the recovery delay). Tests prevent
  * that with {@code master(false)} or with the policy OBSERVE.
  */
 class HealRequestsAndEpochsTest {
     private final ReconcilerFixture fixture = new ReconcilerFixture(new InMemoryStateDirectory());
 
-    private ReconcilerFixture withPolicy(HealMode policy) {
+    private ReconcilerFixture withPolicy(RecoveryPolicy policy) {
         fixture.reconciler.submit(new Observation.ConfigReloaded(ReconcilerFixture.config(policy)));
         return fixture;
     }
@@ -55,14 +55,14 @@ class HealRequestsAndEpochsTest {
             epochs.add(epochOnDisk());
             return successfulForce.apply(request);
         };
-        withPolicy(HealMode.GUARDED).loseLeader().runSeconds(60);
+        withPolicy(RecoveryPolicy.GUARDED).loseLeader().runSeconds(60);
         assertThat(epochs).containsExactly(1L);
         assertThat(fixture.reconciler.world().stateVersion().epoch()).isOne();
     }
 
     @Test
     void refusesPeerRequestUnderObservePolicy() {
-        withPolicy(HealMode.OBSERVE).loseLeader().master(false).runSeconds(5);
+        withPolicy(RecoveryPolicy.OBSERVE).loseLeader().master(false).runSeconds(5);
         assertThat(fixture.reconciler
                         .handlePeerRequest("b", new PeerRequest.Heal())
                         .describeFailure())
@@ -71,7 +71,7 @@ class HealRequestsAndEpochsTest {
 
     @Test
     void rejectsPeerRequestButObeysOperatorUnderManualPolicy() {
-        withPolicy(HealMode.MANUAL).loseLeader().master(false).runSeconds(5);
+        withPolicy(RecoveryPolicy.MANUAL).loseLeader().master(false).runSeconds(5);
         assertThat(fixture.reconciler.handlePeerRequest("b", new PeerRequest.Heal()))
                 .isEqualTo(PeerReply.refused(Reason.POLICY_MANUAL));
         assertThat(fixture.master(true).runSeconds(100).forceRequests).isEmpty();
@@ -82,12 +82,12 @@ class HealRequestsAndEpochsTest {
 
     @Test
     void forcesAndJournalsOnRequestButNotOnPreview() throws IOException {
-        withPolicy(HealMode.OBSERVE).loseLeader().master(false);
+        withPolicy(RecoveryPolicy.OBSERVE).loseLeader().master(false);
 
         // The preview lists the precautions that a request would override, and forces nothing.
         assertThat(fixture.reconciler.healRequests().preview().overridden())
                 .extracting(Plan::reasonLabel)
-                .containsExactly("not-master", "hold", "policy-observe");
+                .containsExactly("not-master", "recovery-delay", "policy-observe");
         assertThat(fixture.runSeconds(100).forceRequests).isEmpty();
 
         // The request itself forces despite those precautions.

@@ -15,7 +15,7 @@ import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.ForceRequest;
 import dev.holdfast.swarm.core.cluster.NodeSetup;
 import dev.holdfast.swarm.core.config.HealConfig;
-import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.config.SwarmConfig;
 import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.core.gate.Gate;
@@ -61,8 +61,8 @@ import java.util.stream.Stream;
  *
  * <p>Initially the Swarm has two managers and no services, and m2 is the leader. This host booted days ago, has no peer
  * agents, and is not the VRRP MASTER. Probes reach only this host and the witness (the outside host that shows that
- * this host is connected). So after {@link #loseLeader}, the agent waits for the default hold time of 30 s and then
- * forces.
+ * this host is connected). So after {@link #loseLeader}, the agent waits for the default recovery delay of 30 s and
+ * then forces.
  */
 public final class ReconcilerFixture implements HealListener, Threads {
 
@@ -77,7 +77,7 @@ public final class ReconcilerFixture implements HealListener, Threads {
     public final List<ForceRequest> forceRequests = new ArrayList<>();
     /** The placement constraints that were handed to the {@link DataWatchdog}. */
     public final List<Operation.ServicePin> watchdogPins = new ArrayList<>();
-    /** Each new plan of the force rule, as its kind and reason, for example "wait hold". */
+    /** Each new plan of the force rule, as its kind and reason, for example "wait recovery-delay". */
     public final List<String> forceDecisions = new ArrayList<>();
 
     /** The ports of other hosts that accept connections. */
@@ -130,16 +130,16 @@ public final class ReconcilerFixture implements HealListener, Threads {
         restart().runSeconds(1);
     }
 
-    public static SwarmConfig config(HealMode policy) {
+    public static SwarmConfig config(RecoveryPolicy policy) {
         return new SwarmConfig(true, SwarmConfig.DEFAULT_DOCKER_HOST, Optional.empty(), HealConfig.defaults(), Set.of())
-                .withMode(policy);
+                .withPolicy(policy);
     }
 
     /** Simulates a restart of the agent, which keeps only its state directory. */
     public ReconcilerFixture restart() {
         backgroundTasks.clear();
         reconciler = new Reconciler(
-                config(HealMode.GUARDED), environment(clock, this), Gate.ALL, this, () -> roundRequested = true);
+                config(RecoveryPolicy.GUARDED), environment(clock, this), Gate.ALL, this, () -> roundRequested = true);
         return this;
     }
 

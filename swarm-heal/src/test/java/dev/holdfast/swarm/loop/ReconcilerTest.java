@@ -17,7 +17,7 @@ import dev.holdfast.swarm.core.cluster.ForceRequest;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
-import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.finding.Findings;
@@ -73,7 +73,7 @@ import org.slf4j.LoggerFactory;
  * check"), and only then calls Docker.
  *
  * <p>The agent runs on m1, one of two managers. {@code loseLeader()} fails the leader m2 and makes m1 the VRRP
- * MASTER, which forces after the hold time of 30 s. Time is simulated, so long runs are cheap; they show that
+ * MASTER, which forces after the recovery delay of 30 s. Time is simulated, so long runs are cheap; they show that
  * nothing else happens later. An {@link InternalError} simulates a crash, because the agent does not catch it.
  */
 class ReconcilerTest {
@@ -109,14 +109,14 @@ class ReconcilerTest {
 
     @Test
     void forcesOnceAndJournalsBeforeCallingDocker() {
-        whenDockerReceivesForce(
-                () -> assertThat(journalText()).contains("\"reason\":\"hold\"", "\"event\":\"attempt\"", "host2"));
+        whenDockerReceivesForce(() ->
+                assertThat(journalText()).contains("\"reason\":\"recovery-delay\"", "\"event\":\"attempt\"", "host2"));
         fixture.loseLeader().runSeconds(600);
         assertThat(fixture.forceRequests)
                 .containsExactly(
                         new ForceRequest(SwarmFixtures.ip("10.0.0.1"), 2377, Optional.of(SwarmFixtures.CLUSTER)));
         assertThat(fixture.forceDecisions)
-                .containsSubsequence("wait hold", "force quorum-lost", "nothing-to-do has-leader");
+                .containsSubsequence("wait recovery-delay", "force quorum-lost", "nothing-to-do has-leader");
         assertThat(fixture.restart().runSeconds(1).forceResults()).containsExactly(Result.SUCCESS);
     }
 
@@ -136,7 +136,7 @@ class ReconcilerTest {
                 case MASTERSHIP_LOST -> fixture.master(false);
                 case POLICY_SET_TO_OBSERVE ->
                     fixture.reconciler.submit(
-                            new Observation.ConfigReloaded(ReconcilerFixture.config(HealMode.OBSERVE)));
+                            new Observation.ConfigReloaded(ReconcilerFixture.config(RecoveryPolicy.OBSERVE)));
                 // The election starts in the middle of the final check, which probes the witness before it polls
                 // Docker.
                 case ELECTION_STARTED ->
@@ -298,10 +298,10 @@ class ReconcilerTest {
 
     @Test
     void onlyReportsForceUntilPolicyLeavesObserve() {
-        fixture.reconciler.submit(new Observation.ConfigReloaded(ReconcilerFixture.config(HealMode.OBSERVE)));
+        fixture.reconciler.submit(new Observation.ConfigReloaded(ReconcilerFixture.config(RecoveryPolicy.OBSERVE)));
         assertThat(fixture.loseLeader().runSeconds(3600).forceRequests).isEmpty();
         assertThat(fixture.forcePlan().kind()).isEqualTo("would-force");
-        fixture.reconciler.submit(new Observation.ConfigReloaded(ReconcilerFixture.config(HealMode.GUARDED)));
+        fixture.reconciler.submit(new Observation.ConfigReloaded(ReconcilerFixture.config(RecoveryPolicy.GUARDED)));
         assertThat(fixture.runSeconds(10).forceRequests).hasSize(1);
     }
 
@@ -367,12 +367,12 @@ class ReconcilerTest {
     }
 
     @Test
-    void forcesPromptlyWhenHoldTimeEnds() {
+    void forcesPromptlyWhenRecoveryDelayEnds() {
         Duration probeTime = Duration.ofMillis(1500);
-        Duration hold = Duration.ofSeconds(30);
+        Duration recoveryDelay = Duration.ofSeconds(30);
         Duration pollDelays = Duration.ofSeconds(3);
         // Three probes may add to the delay, including the probe of the final check.
-        Duration maxDelay = hold.plus(pollDelays).plus(probeTime.multipliedBy(3));
+        Duration maxDelay = recoveryDelay.plus(pollDelays).plus(probeTime.multipliedBy(3));
         fixture.master(true).runSeconds(10);
         fixture.onWitnessProbe = () -> fixture.clock.advance(probeTime);
         Timestamp lostAt = fixture.clock.timestamp();

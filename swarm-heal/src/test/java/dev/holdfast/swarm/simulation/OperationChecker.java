@@ -150,7 +150,7 @@ final class OperationChecker {
             return;
         }
         if (host.has(Fault.Kind.OBSERVE) && !isFollowUp(host, change, subject)) {
-            simulation.reportViolation(Violation.Kind.ACTED_IN_OBSERVE_MODE, description);
+            simulation.reportViolation(Violation.Kind.ACTED_UNDER_OBSERVE_POLICY, description);
         }
         if (isDisabled(change)) {
             simulation.reportViolation(Violation.Kind.FEATURE_DISABLED, description);

@@ -5,7 +5,7 @@ import dev.holdfast.swarm.api.Peers;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.ProbeOutcome;
 import dev.holdfast.swarm.core.config.HealConfig;
-import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.config.SwarmConfig;
 import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.core.force.ForceConditions;
@@ -196,7 +196,7 @@ final class SimulatedAgent implements AgentUnderTest, Peers, ManagerProbe, HealL
         Witness witness = scenario.hasConfiguredWitness() ? new Witness.Host(WITNESS_ADDRESS) : new Witness.Gateway();
         HealConfig heal = new HealConfig(
                 usualPolicy(),
-                defaults.hold(),
+                defaults.recoveryDelay(),
                 List.of(witness),
                 defaults.backoffMin(),
                 defaults.backoffMax(),
@@ -225,11 +225,11 @@ final class SimulatedAgent implements AgentUnderTest, Peers, ManagerProbe, HealL
     @Override
     public void setObserveOnly(boolean observeOnly) {
         reconciler.submit(new Observation.ConfigReloaded(
-                reconciler.world().config().withMode(observeOnly ? HealMode.OBSERVE : usualPolicy())));
+                reconciler.world().config().withPolicy(observeOnly ? RecoveryPolicy.OBSERVE : usualPolicy())));
     }
 
-    private HealMode usualPolicy() {
-        return scenario.has(Scenario.Trait.MANUAL_POLICY) ? HealMode.MANUAL : HealMode.GUARDED;
+    private RecoveryPolicy usualPolicy() {
+        return scenario.has(Scenario.Trait.MANUAL_POLICY) ? RecoveryPolicy.MANUAL : RecoveryPolicy.GUARDED;
     }
 
     @Override

@@ -25,7 +25,7 @@ record Violation(Kind kind, String text, Optional<Exemption> exemption) {
         /** An agent's operation destroyed the quorum. */
         QUORUM_DESTROYED,
         /** An agent started a repair although its policy was {@code observe}. */
-        ACTED_IN_OBSERVE_MODE,
+        ACTED_UNDER_OBSERVE_POLICY,
         /** An agent forced without {@code holdfast heal now} although its policy was {@code manual}. */
         FORCED_WITHOUT_REQUEST,
         /** An agent performed an operation that its configuration disables. */

@@ -5,7 +5,7 @@ import dev.holdfast.config.TrackConfig;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.Excerpt;
 import dev.holdfast.swarm.core.cluster.OverlayNetwork;
-import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.docker.DockerConnection;
@@ -40,7 +40,7 @@ record DockerSocketCheck(HoldfastConfig config, CheckResults results, Consumer<S
      * @param isAgentRunning whether a Holdfast agent is running on this host
      * @param policy the policy that is in effect on this host
      */
-    void run(boolean isAgentRunning, HealMode policy) {
+    void run(boolean isAgentRunning, RecoveryPolicy policy) {
         if (!config.swarm().enabled()) {
             return;
         }
@@ -83,7 +83,7 @@ record DockerSocketCheck(HoldfastConfig config, CheckResults results, Consumer<S
     }
 
     /** Reports a socket that accepts connections but rejects changes, as a read-only socket proxy does. */
-    private List<Finding> checkWrites(Path socket, HealMode policy) {
+    private List<Finding> checkWrites(Path socket, RecoveryPolicy policy) {
         DockerWriteCheck check =
                 new DockerWriteCheck(new DockerConnection(config.swarm().dockerHost()), WRITE_CHECK_TIMEOUT);
         Map<DockerWriteCheck.Section, String> rejections = check.findRejections();

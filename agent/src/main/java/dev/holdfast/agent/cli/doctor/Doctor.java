@@ -12,7 +12,7 @@ import dev.holdfast.agent.runtime.DefaultPaths;
 import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.config.loader.LoadedConfig;
 import dev.holdfast.config.report.ConfigWarning;
-import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.finding.RootCauses;
@@ -162,10 +162,10 @@ public final class Doctor {
     }
 
     /** Prefers the running agent's policy, because the file does not show one that was set for the whole cluster. */
-    private HealMode effectivePolicy(Optional<ClusterReport> cluster) {
+    private RecoveryPolicy effectivePolicy(Optional<ClusterReport> cluster) {
         return cluster.flatMap(report -> report.agents().getFirst().swarm())
                 .map(SwarmReport::policy)
-                .orElse(config.swarm().heal().mode());
+                .orElse(config.swarm().heal().policy());
     }
 
     private void checkCapabilities() {

@@ -1,6 +1,6 @@
 package dev.holdfast.agent.cli.init;
 
-import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import java.net.InetAddress;
 import java.util.Optional;
 
@@ -10,7 +10,7 @@ import java.util.Optional;
  * <p>It is written as {@code initial-policy} rather than {@code policy}, because the latter would make this host ignore
  * a later {@code holdfast set policy}.
  */
-public record PolicyChoice(HealMode policy) {
+public record PolicyChoice(RecoveryPolicy policy) {
     private static final String KEY = "swarm.heal.initial-policy";
 
     private static final String NO_WITNESS = """
@@ -24,7 +24,7 @@ public record PolicyChoice(HealMode policy) {
      * becomes the cluster's, and a mere default must not win over another host's explicit choice.
      */
     public void writeTo(ConfigDraft draft) {
-        if (policy == HealMode.GUARDED) {
+        if (policy == RecoveryPolicy.GUARDED) {
             draft.remove(KEY);
         } else {
             draft.set(KEY, policy.label());

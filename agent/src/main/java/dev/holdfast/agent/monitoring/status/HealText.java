@@ -6,7 +6,7 @@ import static dev.holdfast.agent.runtime.text.TextFormat.prefixIfPresent;
 
 import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.swarm.core.cluster.SwarmState;
-import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import java.time.Clock;
 import java.time.Instant;
 import java.util.StringJoiner;
@@ -30,7 +30,7 @@ final class HealText {
         text.append(prefixIfPresent(": ", swarm.lastPoll().detail()) + "\n");
         text.append(formatStaleWarning(swarm, now));
         text.append("VRRP role: " + (swarm.master() ? "MASTER" : "not MASTER") + "\n");
-        boolean isManual = swarm.policy() == HealMode.MANUAL;
+        boolean isManual = swarm.policy() == RecoveryPolicy.MANUAL;
         text.append("Policy: " + swarm.policy().label()
                 + (isManual ? " (a forced recovery waits for holdfast heal now)\n" : "\n"));
         text.append("Recovery decision: %s [%s]: %s\n"

@@ -6,7 +6,7 @@ import dev.holdfast.agent.monitoring.status.ClusterReport.UnreachableReason;
 import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.swarm.core.cluster.Quorum;
 import dev.holdfast.swarm.core.cluster.SwarmState;
-import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.world.KnownPeers;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import java.time.Instant;
@@ -279,7 +279,7 @@ public record Presence(List<Agent> agents, Instant now) {
                 .filter(hosts ->
                         hosts.stream().noneMatch(agent -> policyOf(agent).forcesAutomatically()))
                 .flatMap(List::stream)
-                .filter(agent -> policyOf(agent) == HealMode.MANUAL)
+                .filter(agent -> policyOf(agent) == RecoveryPolicy.MANUAL)
                 .findFirst();
     }
 
@@ -291,7 +291,7 @@ public record Presence(List<Agent> agents, Instant now) {
                         .isPresent());
     }
 
-    private static HealMode policyOf(Agent agent) {
+    private static RecoveryPolicy policyOf(Agent agent) {
         return agent.swarm().orElseThrow().policy();
     }
 

@@ -2,7 +2,7 @@ package dev.holdfast.agent.monitoring.status;
 
 import com.fasterxml.jackson.annotation.JsonEnumDefaultValue;
 import dev.holdfast.swarm.core.cluster.SwarmState;
-import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.gate.Round;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Plan;
@@ -78,7 +78,7 @@ public record RecoveryReport(boolean forced, List<Step> steps) {
         if (!round.world().docker().is(SwarmState.NO_LEADER) || plan.reason() == Reason.NOT_MASTER) {
             return Optional.empty();
         }
-        HealMode policy = round.world().policy();
+        RecoveryPolicy policy = round.world().policy();
         if (!policy.forcesAutomatically()) {
             String detail = "The policy is " + policy.label() + ", so the recovery waits for an operator.";
             return Optional.of(atStage(Stage.CHECK, State.BLOCKED, Optional.of(detail), ActionHistory.EMPTY));

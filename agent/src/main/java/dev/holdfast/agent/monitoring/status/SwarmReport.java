@@ -8,7 +8,7 @@ import dev.holdfast.agent.cluster.heal.HealerStatus;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
-import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.data.Outage;
 import dev.holdfast.swarm.core.finding.Advice;
 import dev.holdfast.swarm.core.plan.Plan;
@@ -37,7 +37,7 @@ import java.util.stream.Collectors;
 public record SwarmReport(
         boolean enabled,
         @JsonUnwrapped LastPoll lastPoll,
-        HealMode policy,
+        RecoveryPolicy policy,
         boolean master,
         @JsonUnwrapped PlanReport forcePlan,
         @JsonUnwrapped ForceStatus force,
@@ -102,7 +102,7 @@ public record SwarmReport(
         return new SwarmReport(
                 /* enabled= */ true,
                 LastPoll.of(world.docker()),
-                world.config().heal().mode(),
+                world.config().heal().policy(),
                 world.responsibilities().isMaster(),
                 PlanReport.of(forcePlan),
                 ForceStatus.of(healing, responsibleForLostQuorum),
@@ -149,7 +149,7 @@ public record SwarmReport(
      * for the Swarm to have had no leader for the time set in {@code swarm.heal.hold}.
      */
     public boolean isUndecided() {
-        return forcePlan.hasReason(Reason.HOLD) || forcePlan.hasReason(Reason.STALE_EVIDENCE);
+        return forcePlan.hasReason(Reason.RECOVERY_DELAY) || forcePlan.hasReason(Reason.STALE_EVIDENCE);
     }
 
     /**
@@ -162,7 +162,7 @@ public record SwarmReport(
      * about the reason in {@link #forcePlan}.
      */
     Optional<String> remedy() {
-        boolean manualRecoveryIsBlocked = policy == HealMode.MANUAL && reportsObstacle();
+        boolean manualRecoveryIsBlocked = policy == RecoveryPolicy.MANUAL && reportsObstacle();
         boolean adviseOnPolicy = is(SwarmState.NO_LEADER) && !manualRecoveryIsBlocked;
         Optional<Reason> policyReason = policy.reasonNotToForce().filter(_ -> adviseOnPolicy);
         return policyReason.or(forcePlan::reason).flatMap(Advice::remedy);
@@ -173,7 +173,7 @@ public record SwarmReport(
      * policy {@code manual}, that excludes the reasons that only block an automatic recovery.
      */
     boolean reportsObstacle() {
-        boolean irrelevantToOperator = policy == HealMode.MANUAL
+        boolean irrelevantToOperator = policy == RecoveryPolicy.MANUAL
                 && forcePlan
                         .reason()
                         .filter(REASONS_IRRELEVANT_TO_OPERATOR::contains)

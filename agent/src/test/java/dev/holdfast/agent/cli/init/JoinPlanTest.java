@@ -7,7 +7,7 @@ import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.config.HoldfastConfig.PeersConfig;
 import dev.holdfast.config.loader.SharedSettings;
 import dev.holdfast.keepalived.ConfigLoader;
-import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.peer.Member;
 import dev.holdfast.swarm.core.peer.MemberList;
 import dev.holdfast.vrrp.engine.host.InterfaceInfo;
@@ -90,7 +90,7 @@ class JoinPlanTest {
                 .adaptSettings(SharedSettings.parse(sharedText), name, Optional.empty(), Optional.empty())
                 .load();
         InstanceSpec spec = adapted.vrrp().specs().getFirst();
-        assertThat(adapted.swarm().heal().mode()).isEqualTo(HealMode.OBSERVE);
+        assertThat(adapted.swarm().heal().policy()).isEqualTo(RecoveryPolicy.OBSERVE);
         assertThat(adapted.peers().listen().getPort()).isEqualTo(9000);
         assertThat(spec.interfaceName()).isEqualTo("enp1s0");
         assertThat(spec.priority()).isEqualTo(priority);

@@ -2,7 +2,7 @@ package dev.holdfast.agent.cli.init;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Path;
@@ -14,7 +14,7 @@ class PolicyChoiceTest {
 
     @Test
     void warnsOfSplitBrainUnderGuardedPolicy() {
-        assertThat(new PolicyChoice(HealMode.GUARDED).describe(GATEWAY)).isEqualTo("""
+        assertThat(new PolicyChoice(RecoveryPolicy.GUARDED).describe(GATEWAY)).isEqualTo("""
                 Policy: guarded (recovers a lost Swarm quorum automatically)
                 Witness: 192.168.1.1 (the default gateway)
                 In a network partition, a manager that reaches the witness but no other manager forces a new cluster, which can cause split-brain.
@@ -24,7 +24,7 @@ class PolicyChoiceTest {
 
     @Test
     void asksForWitnessIfHostHasNoGateway() {
-        assertThat(new PolicyChoice(HealMode.GUARDED).describe(Optional.empty()))
+        assertThat(new PolicyChoice(RecoveryPolicy.GUARDED).describe(Optional.empty()))
                 .isEqualTo("""
                 Policy: guarded (recovers a lost Swarm quorum automatically)
                 Witness: none (this host has no default gateway)
@@ -40,11 +40,11 @@ class PolicyChoiceTest {
                 Holdfast forces a new cluster only when you run sudo holdfast heal now, so a network partition alone cannot cause split-brain.
                 """;
 
-        assertThat(new PolicyChoice(HealMode.MANUAL).describe(GATEWAY))
+        assertThat(new PolicyChoice(RecoveryPolicy.MANUAL).describe(GATEWAY))
                 .isEqualTo(
                         "Policy: manual (makes the same repairs as guarded, but on quorum loss sends a critical alert and waits for you)\n"
                                 + rest);
-        assertThat(new PolicyChoice(HealMode.OBSERVE).describe(GATEWAY))
+        assertThat(new PolicyChoice(RecoveryPolicy.OBSERVE).describe(GATEWAY))
                 .isEqualTo(
                         "Policy: observe (only reports problems, and neither recovers the Swarm nor protects your data)\n"
                                 + rest);
@@ -53,11 +53,11 @@ class PolicyChoiceTest {
     @Test
     void replacesEarlierChoiceAndOmitsDefault() throws IOException {
         try (ConfigDraft draft = new ConfigDraft(Path.of("holdfast.conf"), "holdfast {}")) {
-            new PolicyChoice(HealMode.OBSERVE).writeTo(draft);
-            new PolicyChoice(HealMode.MANUAL).writeTo(draft);
+            new PolicyChoice(RecoveryPolicy.OBSERVE).writeTo(draft);
+            new PolicyChoice(RecoveryPolicy.MANUAL).writeTo(draft);
             assertThat(draft.text()).isEqualTo("holdfast {}\nholdfast.swarm.heal.initial-policy = \"manual\"\n");
 
-            new PolicyChoice(HealMode.GUARDED).writeTo(draft);
+            new PolicyChoice(RecoveryPolicy.GUARDED).writeTo(draft);
             assertThat(draft.text()).isEqualTo("holdfast {}\n");
         }
     }

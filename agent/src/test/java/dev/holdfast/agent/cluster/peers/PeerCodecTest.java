@@ -19,7 +19,7 @@ import dev.holdfast.swarm.core.cluster.Secret;
 import dev.holdfast.swarm.core.cluster.SharedVolume;
 import dev.holdfast.swarm.core.cluster.SwarmInventory;
 import dev.holdfast.swarm.core.cluster.SwarmState;
-import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.gate.AgentReportFactory;
 import dev.holdfast.swarm.core.peer.AddressReport;
 import dev.holdfast.swarm.core.peer.AgentReport;
@@ -256,7 +256,7 @@ class PeerCodecTest {
         var change = new DroppedChange(DroppedChange.Kind.SERVICE, name, DroppedChange.ChangeType.CREATED);
         var superseded = new ForceReport.Superseded(name, true, Optional.of(1000), Collections.nCopies(1000, change));
         var healing = new AgentReport.Healing(
-                HealMode.GUARDED,
+                RecoveryPolicy.GUARDED,
                 Optional.of(Action.FORCE),
                 Optional.of(Reason.AUTOLOCK),
                 Optional.of(new ForeignForce(name, 1)),

@@ -9,7 +9,7 @@ import dev.holdfast.swarm.core.cluster.PortOutcome;
 import dev.holdfast.swarm.core.cluster.SharedVolume;
 import dev.holdfast.swarm.core.cluster.SwarmInventory;
 import dev.holdfast.swarm.core.cluster.SwarmState;
-import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.peer.AddressReport;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.peer.AllowedAddress;
@@ -126,7 +126,7 @@ final class SampleMessages {
         var superseded = new ForceReport.Superseded(
                 "cube03", /* quorumHadLeader= */ true, /* droppedCount= */ Optional.of(1), List.of(change));
         return new AgentReport.Healing(
-                HealMode.MANUAL,
+                RecoveryPolicy.MANUAL,
                 Optional.of(Action.FORCE),
                 Optional.of(Reason.AUTOLOCK),
                 Optional.of(new ForeignForce("cube02", EPOCH_SECOND)),

@@ -41,8 +41,8 @@ class MessageComposerTest {
         String powerOn = "\nAction: Check that a and b are up and reachable, and that Holdfast is running there.";
         String manual = lost + policyIsManual("c") + powerOn + healNowOn("c");
         return Stream.of(
-                Arguments.of("guarded", "wait", "hold", lost + powerOn),
-                Arguments.of("manual", "wait", "hold", manual),
+                Arguments.of("guarded", "wait", "recovery-delay", lost + powerOn),
+                Arguments.of("manual", "wait", "recovery-delay", manual),
                 Arguments.of("manual", "wait", "services-still-running", manual),
                 Arguments.of("manual", "would-force", "quorum-lost", manual),
                 Arguments.of("manual", "refuse", "no-witness", manual),
@@ -65,7 +65,7 @@ class MessageComposerTest {
                 Arguments.of(
                         "observe",
                         "wait",
-                        "hold",
+                        "recovery-delay",
                         lost + " Holdfast will not recover it, because the policy is observe." + powerOn
                                 + "\nAction: Forcing a new cluster restarts Docker, and risks split-brain if the other managers are still running. If they are really down, enable automatic recovery with sudo holdfast set policy guarded, or force one just this once with sudo holdfast heal now   # on c"),
                 Arguments.of(

@@ -173,8 +173,8 @@ public final class ScriptedCluster {
     private static SwarmConfig config() {
         HealConfig usual = HealConfig.defaults();
         HealConfig heal = new HealConfig(
-                usual.mode(),
-                usual.hold(),
+                usual.policy(),
+                usual.recoveryDelay(),
                 usual.witnesses(),
                 usual.backoffMin(),
                 usual.backoffMax(),

@@ -10,7 +10,7 @@ import dev.holdfast.swarm.core.cluster.NodeRole;
 import dev.holdfast.swarm.core.cluster.NodeState;
 import dev.holdfast.swarm.core.cluster.Reachability;
 import dev.holdfast.swarm.core.cluster.SwarmState;
-import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.peer.SettingKey;
@@ -175,7 +175,7 @@ final class SampleReports {
         return new SwarmReport(
                 /* enabled= */ true,
                 poll,
-                HealMode.GUARDED,
+                RecoveryPolicy.GUARDED,
                 /* master= */ true,
                 plan("wait"),
                 force(),
@@ -186,7 +186,10 @@ final class SampleReports {
 
     private static PlanReport plan(String kind) {
         return new PlanReport(
-                PlanKind.parse(kind), Optional.of(Reason.HOLD), "an explanation", Optional.of(TIME.plusSeconds(20)));
+                PlanKind.parse(kind),
+                Optional.of(Reason.RECOVERY_DELAY),
+                "an explanation",
+                Optional.of(TIME.plusSeconds(20)));
     }
 
     private static ForceStatus force() {

@@ -7,8 +7,9 @@ import java.util.List;
  * The {@code swarm.heal} section of the configuration. It controls when Holdfast recovers a lost quorum by forcing a
  * new cluster. The configuration reader validates the ranges.
  *
- * @param mode the key {@code policy}: whether the agent acts or only reports
- * @param hold how long the Swarm must continuously lack a leader before a forced recovery; positive
+ * @param policy whether the agent acts or only reports
+ * @param recoveryDelay the key {@code hold}: how long the Swarm must continuously lack a leader before a forced
+ *     recovery; positive
  * @param witnesses the devices outside the Swarm that must respond before a forced recovery; empty means the default
  *     gateway
  * @param backoffMin the shortest delay after a failed forced recovery; positive
@@ -19,8 +20,8 @@ import java.util.List;
  * @param rejoin what a manager does after it has dropped out of the Swarm
  */
 public record HealConfig(
-        HealMode mode,
-        Duration hold,
+        RecoveryPolicy policy,
+        Duration recoveryDelay,
         List<Witness> witnesses,
         Duration backoffMin,
         Duration backoffMax,
@@ -52,8 +53,8 @@ public record HealConfig(
      */
     public static HealConfig defaults() {
         return new HealConfig(
-                HealMode.GUARDED,
-                /* hold= */ Duration.ofSeconds(30),
+                RecoveryPolicy.GUARDED,
+                /* recoveryDelay= */ Duration.ofSeconds(30),
                 /* witnesses= */ List.of(),
                 /* backoffMin= */ Duration.ofSeconds(1),
                 /* backoffMax= */ Duration.ofSeconds(60),
@@ -63,9 +64,17 @@ public record HealConfig(
                 RejoinMode.AUTO);
     }
 
-    HealConfig with(HealMode newMode, List<Witness> newWitnesses) {
+    HealConfig with(RecoveryPolicy newPolicy, List<Witness> newWitnesses) {
         return new HealConfig(
-                newMode, hold, newWitnesses, backoffMin, backoffMax, bootGrace, patience, restartCommand, rejoin);
+                newPolicy,
+                recoveryDelay,
+                newWitnesses,
+                backoffMin,
+                backoffMax,
+                bootGrace,
+                patience,
+                restartCommand,
+                rejoin);
     }
 
     /** Returns the configured witnesses, or the default gateway if there are none. */

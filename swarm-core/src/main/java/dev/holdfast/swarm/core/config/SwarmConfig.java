@@ -29,12 +29,12 @@ public record SwarmConfig(
         vips = Set.copyOf(vips);
     }
 
-    public SwarmConfig withMode(HealMode mode) {
-        return new SwarmConfig(enabled, dockerHost, advertiseAddress, heal.with(mode, heal.witnesses()), vips);
+    public SwarmConfig withPolicy(RecoveryPolicy policy) {
+        return new SwarmConfig(enabled, dockerHost, advertiseAddress, heal.with(policy, heal.witnesses()), vips);
     }
 
     public SwarmConfig withWitnesses(List<Witness> witnesses) {
-        return new SwarmConfig(enabled, dockerHost, advertiseAddress, heal.with(heal.mode(), witnesses), vips);
+        return new SwarmConfig(enabled, dockerHost, advertiseAddress, heal.with(heal.policy(), witnesses), vips);
     }
 
     /** Returns the environment's {@code DOCKER_HOST}, or the default socket if it is not set. */

@@ -37,13 +37,13 @@ public record Diagnosis(Reason reason, Optional<String> detail, List<String> ste
     /** Diagnoses this node. Returns empty if no known problem matches. */
     public static Optional<Diagnosis> find(World world) {
         Optional<SwarmSnapshot> snapshot = world.docker().snapshot();
-        if (snapshot.isEmpty() || NodeFacts.hasNoSymptoms(world)) {
+        if (snapshot.isEmpty() || DiagnosisEvidence.hasNoSymptoms(world)) {
             return Optional.empty();
         }
-        return find(snapshot.get(), NodeFacts.of(world));
+        return find(snapshot.get(), DiagnosisEvidence.of(world));
     }
 
-    static Optional<Diagnosis> find(SwarmSnapshot snapshot, NodeFacts facts) {
+    static Optional<Diagnosis> find(SwarmSnapshot snapshot, DiagnosisEvidence facts) {
         return switch (snapshot.state()) {
             case BROKEN, DOCKER_DOWN -> diagnoseBrokenNode(snapshot, facts);
             case WORKER -> diagnoseWorker(snapshot, facts);
@@ -58,7 +58,7 @@ public record Diagnosis(Reason reason, Optional<String> detail, List<String> ste
         return reason.explain(detail);
     }
 
-    private static Optional<Diagnosis> diagnoseBrokenNode(SwarmSnapshot snapshot, NodeFacts facts) {
+    private static Optional<Diagnosis> diagnoseBrokenNode(SwarmSnapshot snapshot, DiagnosisEvidence facts) {
         if (snapshot.hasFault(DockerFault.CERTIFICATE_EXPIRED)) {
             return Optional.of(
                     new Diagnosis(Reason.CERTIFICATE_EXPIRED, Optional.empty(), renewCertificateSteps(facts)));
@@ -81,7 +81,7 @@ public record Diagnosis(Reason reason, Optional<String> detail, List<String> ste
         return snapshot.isStuck() ? Optional.of(dockerStuck()) : Optional.empty();
     }
 
-    private static Optional<Diagnosis> diagnoseWorker(SwarmSnapshot snapshot, NodeFacts facts) {
+    private static Optional<Diagnosis> diagnoseWorker(SwarmSnapshot snapshot, DiagnosisEvidence facts) {
         boolean wasManager = facts.self().isPresent();
         if (wasManager) {
             // A failed forced recovery can leave a manager running as a worker until Docker restarts.
@@ -94,7 +94,7 @@ public record Diagnosis(Reason reason, Optional<String> detail, List<String> ste
                         rejoinAsWorkerSteps(facts, snapshot.nodeId().orElse("NODE"))));
     }
 
-    private static Optional<Diagnosis> diagnoseRunningManager(SwarmSnapshot snapshot, NodeFacts facts) {
+    private static Optional<Diagnosis> diagnoseRunningManager(SwarmSnapshot snapshot, DiagnosisEvidence facts) {
         // If other managers still reach this node, its old address is forwarded (NAT) and not lost.
         boolean reachedByOthers = snapshot.state() == SwarmState.HAS_LEADER
                 && !facts.otherManagers().isEmpty();
@@ -123,7 +123,7 @@ public record Diagnosis(Reason reason, Optional<String> detail, List<String> ste
                         "sudo systemctl reload docker"));
     }
 
-    private static Diagnosis diskFull(NodeFacts facts) {
+    private static Diagnosis diskFull(DiagnosisEvidence facts) {
         return new Diagnosis(
                 Reason.DISK_FULL,
                 Optional.empty(),
@@ -136,7 +136,7 @@ public record Diagnosis(Reason reason, Optional<String> detail, List<String> ste
      * Returns the safest way to get a new certificate. In order of preference, that is to rejoin if a leader exists, to
      * recover the Swarm on a manager that may have newer state, or to force a new cluster on this node.
      */
-    private static List<String> renewCertificateSteps(NodeFacts facts) {
+    private static List<String> renewCertificateSteps(DiagnosisEvidence facts) {
         String swarmDirectory = facts.dataDirectory() + "/swarm";
         List<String> steps = new ArrayList<>();
         // Without a valid certificate Docker does not report the node's role, and the saved role may be stale.
@@ -158,7 +158,7 @@ public record Diagnosis(Reason reason, Optional<String> detail, List<String> ste
     }
 
     /** Returns the steps that back up the Swarm directory, force a new cluster here, and rejoin the other managers. */
-    private static List<String> forceWithNewCertificateSteps(NodeFacts facts, String swarmDirectory) {
+    private static List<String> forceWithNewCertificateSteps(DiagnosisEvidence facts, String swarmDirectory) {
         List<String> steps = new ArrayList<>();
         boolean alone = isOnlyManager(facts);
         String others = facts.otherManagers().isEmpty()
@@ -192,11 +192,11 @@ public record Diagnosis(Reason reason, Optional<String> detail, List<String> ste
      * Returns whether this node is known to be the only manager. An empty list of other managers is not enough,
      * because an agent that has never seen a leader knows no managers at all.
      */
-    private static boolean isOnlyManager(NodeFacts facts) {
+    private static boolean isOnlyManager(DiagnosisEvidence facts) {
         return facts.self().isPresent() && facts.otherManagers().isEmpty();
     }
 
-    private static List<String> replaceRaftStateSteps(NodeFacts facts) {
+    private static List<String> replaceRaftStateSteps(DiagnosisEvidence facts) {
         String swarmDirectory = facts.dataDirectory() + "/swarm";
         if (isOnlyManager(facts)) {
             return List.of(
@@ -214,7 +214,7 @@ public record Diagnosis(Reason reason, Optional<String> detail, List<String> ste
                         START_DOCKER));
     }
 
-    private static Diagnosis raftStateOutdated(NodeFacts facts) {
+    private static Diagnosis raftStateOutdated(DiagnosisEvidence facts) {
         return new Diagnosis(
                 Reason.RAFT_STATE_FROM_BACKUP,
                 Optional.of(facts.missingRaftEntries() + " changes are missing"),
@@ -224,14 +224,14 @@ public record Diagnosis(Reason reason, Optional<String> detail, List<String> ste
                         "sudo holdfast heal now   # only if those managers are permanently lost, because this discards the missing changes"));
     }
 
-    private static Diagnosis addressChanged(LocalFacts.AddressChange change, NodeFacts facts) {
+    private static Diagnosis addressChanged(LocalFacts.AddressChange change, DiagnosisEvidence facts) {
         List<String> steps = facts.agentWithLeader().isPresent()
                 ? rejoinSteps(facts, LEAVE_SWARM)
                 : restoreAddressSteps(change, facts);
         return new Diagnosis(Reason.ADDRESS_CHANGED, Optional.of(change.describe()), steps);
     }
 
-    private static List<String> restoreAddressSteps(LocalFacts.AddressChange change, NodeFacts facts) {
+    private static List<String> restoreAddressSteps(LocalFacts.AddressChange change, DiagnosisEvidence facts) {
         String prefixLength = change.oldAddress() instanceof Inet6Address ? "/64" : "/24";
         String addAddress = "sudo ip addr add " + change.oldAddress().getHostAddress() + prefixLength + " dev "
                 + change.interfaceName() + "   # use the original prefix length";
@@ -245,7 +245,7 @@ public record Diagnosis(Reason reason, Optional<String> detail, List<String> ste
     }
 
     /** Returns the steps to leave a working Swarm and join it again as a manager. */
-    private static List<String> rejoinSteps(NodeFacts facts, List<String> leaveSteps) {
+    private static List<String> rejoinSteps(DiagnosisEvidence facts, List<String> leaveSteps) {
         String onManager = "   # on " + facts.agentWithLeader().orElse("a manager where docker node ls works");
         List<String> steps = new ArrayList<>();
         boolean mayBeOnlyManager = facts.self().isEmpty();
@@ -263,7 +263,7 @@ public record Diagnosis(Reason reason, Optional<String> detail, List<String> ste
         return steps;
     }
 
-    private static List<String> rejoinAsWorkerSteps(NodeFacts facts, String nodeId) {
+    private static List<String> rejoinAsWorkerSteps(DiagnosisEvidence facts, String nodeId) {
         return List.of(
                 "sudo docker node ls   # on a manager; continue only if this node is listed as Down and will not get its old address back",
                 "sudo docker swarm join-token worker   # on a manager",
@@ -274,11 +274,11 @@ public record Diagnosis(Reason reason, Optional<String> detail, List<String> ste
                         + "   # on a manager, after you have copied its labels to the new node");
     }
 
-    private static String idOrPlaceholder(NodeFacts facts) {
+    private static String idOrPlaceholder(DiagnosisEvidence facts) {
         return facts.self().map(Manager::id).orElse("NODE");
     }
 
-    private static String addressOrPlaceholder(NodeFacts facts) {
+    private static String addressOrPlaceholder(DiagnosisEvidence facts) {
         return facts.addressChange()
                 .map(change -> change.newAddress().getHostAddress())
                 .or(() -> facts.self().flatMap(Manager::endpoint).map(Endpoint::host))

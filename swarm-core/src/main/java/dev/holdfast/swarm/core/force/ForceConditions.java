@@ -30,7 +30,7 @@ public final class ForceConditions {
             new NobodySeesLeader(),
             new NotAutolocked(),
             new BackoffElapsed(),
-            new HoldElapsed(),
+            new RecoveryDelayElapsed(),
             new BootGraceElapsed(),
             new NoQuorumAlive(),
             new NoManagerHidden(),

@@ -94,9 +94,9 @@ public final class ForceEvidence {
 
     /**
      * Returns the queries that a host polls while it may have to force a new cluster. The host that does so is called
-     * the healer; see {@link HealerSelection}. The probes must cover the whole hold time (how long the loss must last
-     * before a forced recovery), so they begin as soon as a loss of the quorum is suspected. They also detect managers
-     * that become reachable again because it was this host that was isolated.
+     * the healer; see {@link HealerSelection}. The probes must cover the whole recovery delay (how long the loss must
+     * last before a forced recovery), so they begin as soon as a loss of the quorum is suspected. They also detect
+     * managers that become reachable again because it was this host that was isolated.
      */
     public static List<PollRequest> healerPollRequests(World world) {
         boolean leaderless =

@@ -1,7 +1,7 @@
 package dev.holdfast.swarm.core.force;
 
 import dev.holdfast.swarm.core.cluster.SwarmState;
-import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.time.Timed;
@@ -39,7 +39,7 @@ public final class HealBlockers {
         for (ForceCondition condition : LOCAL_CONDITIONS) {
             // Under the manual policy, every forced recovery starts with "holdfast heal now", so the conditions that
             // this command overrides are not blockers.
-            if (world.policy() != HealMode.MANUAL || !(condition instanceof OverridableCondition)) {
+            if (world.policy() != RecoveryPolicy.MANUAL || !(condition instanceof OverridableCondition)) {
                 condition
                         .findObjection(world)
                         .filter(Plan.Refuse.class::isInstance)

@@ -26,7 +26,7 @@ public final class ManagerProbes {
 
     /** Whether another manager is alive, as far as this host can determine. */
     public enum Liveness implements LabeledEnum {
-        /** The manager's Raft port accepted the latest probe, or any probe within the configured hold time. */
+        /** The manager's Raft port accepted the latest probe, or any probe within the configured recovery delay. */
         ANSWERS,
         /** The manager was probed and is unreachable. */
         SILENT,
@@ -66,7 +66,7 @@ public final class ManagerProbes {
         if (probes == null) {
             return Liveness.NOT_ASKED;
         }
-        boolean alive = probes.wasReachedWithin(world.config().heal().hold(), world.now())
+        boolean alive = probes.wasReachedWithin(world.config().heal().recoveryDelay(), world.now())
                 || probes.unreachableSince().isEmpty();
         return alive ? Liveness.ANSWERS : Liveness.SILENT;
     }

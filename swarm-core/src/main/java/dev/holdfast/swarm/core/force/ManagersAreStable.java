@@ -26,12 +26,12 @@ final class ManagersAreStable implements OverridableCondition {
 
     @Override
     public Optional<Plan> findObjection(World world) {
-        Duration hold = world.config().heal().hold();
+        Duration recoveryDelay = world.config().heal().recoveryDelay();
         List<ManagerHistory> reachable = new ArrayList<>();
         List<ManagerHistory> unreachable = new ArrayList<>();
         for (ManagerHistory manager :
                 world.transientState().probeHistory().managers().values()) {
-            if (manager.wasReachedWithin(hold, world.now())) {
+            if (manager.wasReachedWithin(recoveryDelay, world.now())) {
                 reachable.add(manager);
             } else {
                 unreachable.add(manager);

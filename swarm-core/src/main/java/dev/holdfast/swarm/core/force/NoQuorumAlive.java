@@ -26,7 +26,7 @@ import java.util.stream.Collectors;
  * corrupt Raft log.
  *
  * <p><b>Who is alive.</b> A manager is alive if its Raft port accepted a TCP connection within the configured
- * hold time, so one lost packet does not matter. It counts even if it reports "no leader" too, as every survivor
+ * recovery delay, so one lost packet does not matter. It counts even if it reports "no leader" too, as every survivor
  * does at first. A refused connection does not count: the host is up, but Docker is down and cannot vote. The
  * condition fails if a manager's address is unknown, because that manager could be alive.
  *

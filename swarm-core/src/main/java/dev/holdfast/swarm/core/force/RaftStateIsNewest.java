@@ -79,7 +79,7 @@ final class RaftStateIsNewest implements OverridableCondition {
         StateVersion own = world.stateVersion();
         boolean isFresh = host.reportedAt().isYoungerThan(SwarmSnapshot.MAX_AGE, world.now());
         boolean isLost = !isFresh
-                && host.reportedAt().hasReachedAge(world.config().heal().hold(), world.now());
+                && host.reportedAt().hasReachedAge(world.config().heal().recoveryDelay(), world.now());
         if (isLost || report.stateVersion().compareTo(own) <= 0 || !world.isSameCluster(report)) {
             return Standing.NO_OBSTACLE;
         }

@@ -3,7 +3,7 @@ package dev.holdfast.swarm.core.peer;
 import dev.holdfast.swarm.core.cluster.DataLocation;
 import dev.holdfast.swarm.core.cluster.SharedVolume;
 import dev.holdfast.swarm.core.cluster.SwarmState;
-import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.reason.Reason;
 import java.util.Comparator;
@@ -130,7 +130,7 @@ public record AgentReport(
      *     dropped out of the gossip
      */
     public record Healing(
-            HealMode policy,
+            RecoveryPolicy policy,
             Optional<Action> intent,
             Optional<Reason> blocker,
             Optional<ForeignForce> foreignForce,
@@ -138,7 +138,7 @@ public record AgentReport(
             Set<String> clearedForRestart,
             boolean needsRestart) {
         public static final Healing INITIAL = new Healing(
-                HealMode.GUARDED,
+                RecoveryPolicy.GUARDED,
                 /* intent= */ Optional.empty(),
                 /* blocker= */ Optional.empty(),
                 /* foreignForce= */ Optional.empty(),
@@ -150,7 +150,7 @@ public record AgentReport(
     /** Returns the placeholder for a report that cannot be decoded. It only shows that the agent is alive. */
     public static AgentReport notUnderstood(String agent) {
         Healing blocked = new Healing(
-                HealMode.GUARDED,
+                RecoveryPolicy.GUARDED,
                 /* intent= */ Optional.empty(),
                 Optional.of(Reason.AGENT_INCOMPATIBLE),
                 /* foreignForce= */ Optional.empty(),

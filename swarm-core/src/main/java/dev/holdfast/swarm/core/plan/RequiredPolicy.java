@@ -1,6 +1,6 @@
 package dev.holdfast.swarm.core.plan;
 
-import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.config.RecoveryPolicy;
 
 /**
  * The policy under which a proposed action may run. Every {@link Plan.Act} states one, and the
@@ -20,7 +20,7 @@ public enum RequiredPolicy {
     /** The action forces a new cluster without an operator's request, so it runs only under {@code guarded}. */
     GUARDED;
 
-    public boolean isMetBy(HealMode policy) {
+    public boolean isMetBy(RecoveryPolicy policy) {
         return switch (this) {
             case ANY -> true;
             case AT_LEAST_MANUAL -> policy.repairsAutomatically();

@@ -1,7 +1,7 @@
 package dev.holdfast.swarm.core.reason;
 
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
-import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import java.util.Optional;
 
 /**
@@ -37,7 +37,7 @@ public enum Reason implements LabeledEnum {
     AWAITING_FIRST_POLL("waiting for Docker's first response"),
     HAS_LEADER("the Swarm has a leader"),
     /** The leader has been missing for less than {@code swarm.heal.hold}. */
-    HOLD("the Swarm has no leader, but the hold time has not elapsed yet"),
+    RECOVERY_DELAY("the Swarm has no leader, but the recovery delay has not elapsed yet"),
     /** This host or its Docker daemon has just started, so the other managers may still be starting too. */
     BOOT_GRACE(
             "the Swarm has had no leader since Docker or the host started, and the other managers may still be starting"),
@@ -133,9 +133,9 @@ public enum Reason implements LabeledEnum {
             "this agent does not know where the services were running, so a stateful service could start without its data after a forced recovery"),
     /** The state directory cannot be written: a forced recovery would leave no trace and could not be rate-limited. */
     STATE_NOT_SAVED("the agent cannot read or write its state directory"),
-    /** The policy is {@link HealMode#OBSERVE}. An operator can still run {@code holdfast heal now}. */
+    /** The policy is {@link RecoveryPolicy#OBSERVE}. An operator can still run {@code holdfast heal now}. */
     POLICY_OBSERVE("the policy is observe, so Holdfast makes no automatic changes"),
-    /** The policy is {@link HealMode#MANUAL}, so a forced recovery waits for an operator. */
+    /** The policy is {@link RecoveryPolicy#MANUAL}, so a forced recovery waits for an operator. */
     POLICY_MANUAL("the policy is manual, so a forced recovery waits for holdfast heal now"),
     /** A reload of the configuration has canceled an operator's recovery request. */
     OPERATOR_REQUEST_CANCELED("the configuration or the policy changed after the recovery was requested"),

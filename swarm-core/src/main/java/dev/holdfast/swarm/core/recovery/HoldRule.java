@@ -164,7 +164,7 @@ public final class HoldRule implements Rule {
     private static Optional<Plan> findRefusal(Map<SwarmNode, List<Hold>> holds, World world) {
         return holds.entrySet().stream()
                 .flatMap(node -> node.getValue().stream()
-                        .filter(hold -> !hold.isInEffectOn(node.getKey()) && !NodeFacts.isRemoteLeaderReporting(world))
+                        .filter(hold -> !hold.isInEffectOn(node.getKey()) && !NodeLookup.isRemoteLeaderReporting(world))
                         .flatMap(hold -> findObstacle(hold, node.getKey(), world).stream()
                                 .map(obstacle -> obstacle + "; " + describeManualRepair(hold, node.getKey()))))
                 .findFirst()
@@ -219,11 +219,13 @@ public final class HoldRule implements Rule {
             return Duration.ZERO;
         }
         return switch (action.operation()) {
-            case Operation.Pause _ -> NodeFacts.yieldToLeader(Timing.POLL_NORMAL, world);
-            case Operation.Drain _ -> NodeFacts.yieldToLeader(Timing.TASK_LIST_LAG, world);
+            case Operation.Pause _ -> NodeLookup.yieldToLeader(Timing.POLL_NORMAL, world);
+            case Operation.Drain _ -> NodeLookup.yieldToLeader(Timing.TASK_LIST_LAG, world);
             // An activation waits longest, because the leader's agent may know of a hold that this host does not see.
             default ->
-                mayMissRestartHold(action.subject(), world) ? Timing.STEP : NodeFacts.yieldToLeader(Timing.STEP, world);
+                mayMissRestartHold(action.subject(), world)
+                        ? Timing.STEP
+                        : NodeLookup.yieldToLeader(Timing.STEP, world);
         };
     }
 
@@ -237,6 +239,6 @@ public final class HoldRule implements Rule {
                 && !world.isOwnNode(nodeId)
                 && !world.docker().snapshot().orElseThrow().selfIsLeader()
                 && !world.peers().channelDisabled()
-                && NodeFacts.currentReport(node, world).isEmpty();
+                && NodeLookup.currentReport(node, world).isEmpty();
     }
 }

@@ -63,7 +63,7 @@ final class NodeDownHold {
                 .isPresent();
         boolean isUnreachable = findLastReportOfSilentAgent(node, KnownPeers.PRESENCE_TIMEOUT, world)
                         .isPresent()
-                && NodeFacts.dockerUnresponsiveSince(node, world).isPresent();
+                && NodeLookup.dockerUnresponsiveSince(node, world).isPresent();
         return (isOverdue || isUnreachable) && hasPinnedWriter(node, world);
     }
 
@@ -106,7 +106,7 @@ final class NodeDownHold {
     private static Optional<Timestamp> findRemovedManager(SwarmNode node, World world) {
         boolean stillRuns = node.isOutsideRaft()
                 && (world.isOwnNode(node.id())
-                        || NodeFacts.currentReport(node, world)
+                        || NodeLookup.currentReport(node, world)
                                 .filter(AgentReport::seesLeader)
                                 .isPresent());
         if (!stillRuns) {
@@ -126,9 +126,9 @@ final class NodeDownHold {
      */
     private static Optional<Timestamp> findSilence(SwarmNode node, World world) {
         return findLastReportOfSilentAgent(node, KnownPeers.PRESENCE_TIMEOUT, world)
-                .filter(_ -> !NodeFacts.dockerResponds(node, world))
+                .filter(_ -> !NodeLookup.dockerResponds(node, world))
                 .map(reportedAt ->
-                        NodeFacts.dockerUnresponsiveSince(node, world).orElse(reportedAt))
+                        NodeLookup.dockerUnresponsiveSince(node, world).orElse(reportedAt))
                 .map(since -> since.plus(Timing.HEARTBEAT_TIMEOUT));
     }
 
@@ -145,7 +145,7 @@ final class NodeDownHold {
 
     /** Returns when the node's agent last reported, if that was at least {@code minAge} ago. */
     private static Optional<Timestamp> findLastReportOfSilentAgent(SwarmNode node, Duration minAge, World world) {
-        return NodeFacts.agent(node, world)
+        return NodeLookup.agent(node, world)
                 .filter(agent -> agent.shutDownAt().isEmpty())
                 .map(KnownPeers.Peer::reportedAt)
                 .filter(at -> at.hasReachedAge(minAge, world.now()));

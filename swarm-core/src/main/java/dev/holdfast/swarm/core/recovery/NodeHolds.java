@@ -61,7 +61,7 @@ public final class NodeHolds {
                 requests.add(new PollRequest(new Query.ListGossipPeers(), Timing.POLL_FAST));
             }
             if (mayNeedRestart || NodeDownHold.needsProbe(node, world)) {
-                NodeFacts.gossipProbe(node, world)
+                NodeLookup.gossipProbe(node, world)
                         .ifPresent(probe -> requests.add(new PollRequest(probe, Timing.POLL_FAST)));
             }
         }

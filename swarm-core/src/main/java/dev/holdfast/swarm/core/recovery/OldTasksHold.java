@@ -96,7 +96,7 @@ final class OldTasksHold {
         return findTimeout(node, workload, world)
                 .filter(_ -> node.isReady())
                 .map(timeout ->
-                        PAUSE.until(NodeFacts.unchangedSince(node, world).plus(timeout)));
+                        PAUSE.until(NodeLookup.unchangedSince(node, world).plus(timeout)));
     }
 
     /**
@@ -127,7 +127,7 @@ final class OldTasksHold {
         // saw those that the other side of a split-brain started, and it forgets the tasks of a node that has been down
         // for a day.
         Set<String> oldServices = new HashSet<>(reported.orElse(Set.of()));
-        NodeFacts.keptTasks(node, workload).map(SwarmTask::serviceId).forEach(oldServices::remove);
+        NodeLookup.keptTasks(node, workload).map(SwarmTask::serviceId).forEach(oldServices::remove);
         workload.tasks().stream()
                 .filter(task -> task.isOn(node.id()) && task.mayRun() && (node.isDrained() || !task.isWanted()))
                 .forEach(task -> oldServices.add(task.serviceId()));
@@ -152,7 +152,7 @@ final class OldTasksHold {
         }
         // An agent reports its full list of containers only after it has noticed that its old leader is gone, and
         // cannot report it while Docker hangs. So keep waiting while the agent still follows the old leader.
-        boolean followsOldLeader = NodeFacts.currentReport(node, world)
+        boolean followsOldLeader = NodeLookup.currentReport(node, world)
                 .filter(report -> report.containers().runningServices().isEmpty())
                 .filter(report ->
                         !report.swarm().leaderId().equals(world.docker().lastLeaderId()))
@@ -174,7 +174,8 @@ final class OldTasksHold {
         Set<String> upToDate =
                 world.successfulResult(new Query.ListUpToDateTasks(node.id())).orElse(null);
         if (upToDate == null) {
-            return Optional.of(PAUSE.until(NodeFacts.unchangedSince(node, world).plus(Timing.WRITER_STOP)));
+            return Optional.of(
+                    PAUSE.until(NodeLookup.unchangedSince(node, world).plus(Timing.WRITER_STOP)));
         }
         return Optional.of(DRAIN).filter(_ -> !upToDate.containsAll(taskIds));
     }
@@ -189,7 +190,7 @@ final class OldTasksHold {
                 .filter(service -> service.mode() instanceof SwarmService.Mode.Global)
                 .map(SwarmService::id)
                 .collect(Collectors.toSet());
-        return NodeFacts.keptTasks(node, workload)
+        return NodeLookup.keptTasks(node, workload)
                 .filter(task -> serviceIds.contains(task.serviceId()))
                 .map(SwarmTask::id)
                 .toList();

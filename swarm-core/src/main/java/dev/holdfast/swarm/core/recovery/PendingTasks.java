@@ -24,7 +24,7 @@ public final class PendingTasks {
      */
     public static Optional<SwarmNode> findAwaitedNode(SwarmService service, List<SwarmTask> tasks, World world) {
         return world.nodes().stream()
-                .filter(node -> NodeFacts.unchangedSince(node, world)
+                .filter(node -> NodeLookup.unchangedSince(node, world)
                         .isYoungerThan(node.isCordoned() ? Timing.WRITER_STOP : Timing.SCHEDULING, world.now()))
                 .filter(node -> unplaced(tasks).findAny().isPresent() && fits(service, node, world))
                 .findFirst();
@@ -43,9 +43,9 @@ public final class PendingTasks {
         return unplaced(tasks)
                 .anyMatch(task -> world.nodes().stream()
                         .filter(node -> task.timestamp()
-                                .isBefore(NodeFacts.unchangedSince(node, world).wall()))
+                                .isBefore(NodeLookup.unchangedSince(node, world).wall()))
                         .filter(node ->
-                                NodeFacts.unchangedSince(node, world).hasReachedAge(Timing.SCHEDULING, world.now()))
+                                NodeLookup.unchangedSince(node, world).hasReachedAge(Timing.SCHEDULING, world.now()))
                         .anyMatch(node -> !node.isCordoned() && fits(service, node, world)));
     }
 

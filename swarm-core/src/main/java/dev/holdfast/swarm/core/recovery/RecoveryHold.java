@@ -34,7 +34,7 @@ final class RecoveryHold {
             return Optional.of(Hold.pause(HoldReason.RECOVERING));
         }
         return findUntilRestart(node, recovery, world)
-                .map(hold -> hold.until(NodeFacts.unchangedSince(node, world).plus(Timing.STEP)));
+                .map(hold -> hold.until(NodeLookup.unchangedSince(node, world).plus(Timing.STEP)));
     }
 
     /**

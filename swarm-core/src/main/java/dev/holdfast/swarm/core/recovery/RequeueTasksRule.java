@@ -60,7 +60,7 @@ public final class RequeueTasksRule implements Rule {
 
     @Override
     public Duration gracePeriod(Plan.Act action, World world) {
-        return NodeFacts.yieldToLeader(Timing.STEP, world)
+        return NodeLookup.yieldToLeader(Timing.STEP, world)
                 .plus(action.reason() == Reason.TASKS_REQUEUED ? Timing.SCHEDULING : Duration.ZERO);
     }
 }

@@ -45,7 +45,7 @@ final class RestartHold {
      * when the wait for them has timed out.
      */
     private static Timestamp deadline(SwarmNode node, World world) {
-        Timestamp heldSince = NodeFacts.unchangedSince(node, world);
+        Timestamp heldSince = NodeLookup.unchangedSince(node, world);
         Timestamp lastContainer = world.transientState().seenWithContainers().getOrDefault(node.id(), heldSince);
         Timestamp endOfWait = heldSince.plus(Timing.WRITER_STOP);
         return Timestamp.later(heldSince, lastContainer.isBefore(endOfWait) ? lastContainer : endOfWait)
@@ -60,7 +60,7 @@ final class RestartHold {
                 && world.workload()
                         .filter(workload -> !OldTasksHold.awaitsStoppingTasks(node, workload, world))
                         .isPresent()
-                && NodeFacts.dockerResponds(node, world);
+                && NodeLookup.dockerResponds(node, world);
     }
 
     /** Returns whether the hold depends on the gossip's members and on the state of the node's gossip port. */
@@ -74,7 +74,7 @@ final class RestartHold {
             return node.isDrainedByHoldfast() && RejoinGossipRule.needsDrain(world);
         }
         // An agent can claim any node id, so it may ask only for the node at its own address.
-        return NodeFacts.currentReport(node, world)
+        return NodeLookup.currentReport(node, world)
                 .filter(report -> report.healing().needsRestart()
                         && report.healing().policy().repairsAutomatically())
                 .filter(report -> world.peers().isAt(report.agent(), node.hostAddress()))
@@ -86,7 +86,7 @@ final class RestartHold {
         // Each manager counts only its own drains, so the limit on attempts works only if the followers leave these
         // drains to the leader. The exception is the leader's own node, because no agent starts such a drain of its own
         // node (see asksForDrain).
-        boolean isLeftToLeader = NodeFacts.isRemoteLeaderReporting(world)
+        boolean isLeftToLeader = NodeLookup.isRemoteLeaderReporting(world)
                 && !world.docker().lastLeaderId().equals(Optional.of(node.id()));
         // Restarting Docker on this manager also restarts its gossip, which could isolate the node again. So this
         // manager restarts first.
@@ -103,7 +103,7 @@ final class RestartHold {
     private static boolean restartWouldHelp(SwarmNode node, World world) {
         return (!node.isManagerByRole() || world.gossip().membershipOf(node) == Gossip.Membership.MISSING)
                 && world.workload().filter(Workload::usesOverlay).isPresent()
-                && NodeFacts.dockerResponds(node, world);
+                && NodeLookup.dockerResponds(node, world);
     }
 
     /**
@@ -114,12 +114,12 @@ final class RestartHold {
         return node.isCordoned()
                 && node.isReady()
                 && !world.isOwnNode(node.id())
-                && !NodeFacts.isRemoteLeaderReporting(world)
+                && !NodeLookup.isRemoteLeaderReporting(world)
                 && world.gossip().membershipOf(node) == Gossip.Membership.MISSING
                 && world.workload()
                         .filter(Workload::usesOverlay)
                         .filter(workload ->
-                                NodeFacts.keptTasks(node, workload).findAny().isEmpty())
+                                NodeLookup.keptTasks(node, workload).findAny().isEmpty())
                         .isPresent();
     }
 
@@ -128,7 +128,7 @@ final class RestartHold {
      * because an agent that runs in a container is down during the restart.
      */
     private static boolean isRestarting(SwarmNode node, World world) {
-        return NodeFacts.agent(node, world)
+        return NodeLookup.agent(node, world)
                 .flatMap(agent -> agent.report().healing().intent())
                 .equals(Optional.of(Action.RESTART_DOCKER));
     }
@@ -137,12 +137,12 @@ final class RestartHold {
      * Returns whether the node's agent is allowed to restart Docker, and its gossip port is not known to be blocked.
      */
     private static boolean mayRestart(SwarmNode node, World world) {
-        boolean portIsBlocked = NodeFacts.gossipProbe(node, world)
+        boolean portIsBlocked = NodeLookup.gossipProbe(node, world)
                 .flatMap(world.queryResults()::get)
                 .filter(result -> !result.value() && result.wasUnchangedFor(Timing.GOSSIP_START))
                 .isPresent();
         return !portIsBlocked
-                && NodeFacts.currentReport(node, world)
+                && NodeLookup.currentReport(node, world)
                         .filter(report -> report.healing().policy().repairsAutomatically())
                         .isPresent();
     }

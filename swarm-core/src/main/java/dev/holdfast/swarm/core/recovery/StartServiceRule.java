@@ -102,7 +102,7 @@ public final class StartServiceRule implements Rule {
     @Override
     public Duration gracePeriod(Plan.Act action, World world) {
         return action.reason() == Reason.SERVICE_DNS_LOST
-                ? NodeFacts.yieldToLeader(Timing.TASK_STOP, world)
+                ? NodeLookup.yieldToLeader(Timing.TASK_STOP, world)
                 : Duration.ZERO;
     }
 

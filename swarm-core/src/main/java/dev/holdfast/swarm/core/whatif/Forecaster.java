@@ -1,6 +1,6 @@
 package dev.holdfast.swarm.core.whatif;
 
-import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.force.HealerSelection;
 import dev.holdfast.swarm.core.gate.Gate;
 import dev.holdfast.swarm.core.peer.AgentReport;
@@ -24,14 +24,14 @@ import java.util.Optional;
  * until the plan is no longer to wait.
  *
  * <p>The {@link Gate} holds the safety checks that every action must pass, and a {@link DryRun} is a copy of the
- * agent's state in which queries are simulated. The <em>hold time</em> ({@code swarm.heal.hold}) is how long the quorum
- * must be lost before a recovery starts. A <em>delegate</em> is the manager that a MASTER asks to perform the recovery
- * in its place.
+ * agent's state in which queries are simulated. The <em>recovery delay</em> ({@code swarm.heal.hold}) is how long the
+ * quorum must be lost before a recovery starts. A <em>delegate</em> is the manager that a MASTER asks to perform the
+ * recovery in its place.
  */
 public final class Forecaster {
     /**
-     * Simulated time between polls. A longer gap would make the last poll stale and restart the hold time, for which
-     * the quorum must be lost without interruption.
+     * Simulated time between polls. A longer gap would make the last poll stale and restart the recovery delay, for
+     * which the quorum must be lost without interruption.
      */
     private static final Duration TIME_STEP = Duration.ofSeconds(14);
 
@@ -41,13 +41,13 @@ public final class Forecaster {
 
     /** Returns what this host would do after the loss that the request describes. Has no side effects. */
     public static Forecast forecast(World realWorld, PeerRequest.WhatIf request, Gate gate) {
-        if (realWorld.policy() == HealMode.MANUAL) {
+        if (realWorld.policy() == RecoveryPolicy.MANUAL) {
             // Neither the delays nor a delegate matter, because the recovery starts with the operator.
             return refusal(new Plan.Refuse(Reason.POLICY_MANUAL), realWorld);
         }
         DryRun dryRun =
                 realWorld.simulateLoss(request.loss()).update(new Observation.MastershipChanged(request.master()));
-        // The latest reason to wait, apart from the hold time, which precedes every forced recovery.
+        // The latest reason to wait, apart from the recovery delay, which precedes every forced recovery.
         Optional<Reason> delayReason = Optional.empty();
         for (int step = 0; ; step++) {
             dryRun = simulatePolls(dryRun, request);
@@ -72,13 +72,13 @@ public final class Forecaster {
             if (!endsByItself || delegate.isPresent() || step == MAX_STEPS) {
                 return forecast;
             }
-            if (wait.reason() != Reason.HOLD) {
+            if (wait.reason() != Reason.RECOVERY_DELAY) {
                 delayReason = Optional.of(wait.reason());
             }
-            // Skip most of a long wait. Only the hold time at its end needs uninterrupted polls.
-            Timestamp lastHoldStart =
-                    wait.until().minus(realWorld.config().heal().hold());
-            Timestamp nextPoll = Timestamp.later(world.now().plus(TIME_STEP), lastHoldStart);
+            // Skip most of a long wait. Only the recovery delay at its end needs uninterrupted polls.
+            Timestamp lastDelayStart =
+                    wait.until().minus(realWorld.config().heal().recoveryDelay());
+            Timestamp nextPoll = Timestamp.later(world.now().plus(TIME_STEP), lastDelayStart);
             dryRun = dryRun.advanceTo(Timestamp.earlier(nextPoll, wait.until()));
         }
     }

@@ -19,7 +19,7 @@ public record SignsOfLife(Map<String, Timestamp> lastSeen) {
     /** Returns whether the node or service has shown a sign of life within {@code swarm.heal.hold}. */
     public boolean isAlive(String id, World world) {
         Timestamp seenAt = lastSeen.get(id);
-        return seenAt != null && seenAt.isYoungerThan(world.config().heal().hold(), world.now());
+        return seenAt != null && seenAt.isYoungerThan(world.config().heal().recoveryDelay(), world.now());
     }
 
     SignsOfLife update(Observation observation, World world) {

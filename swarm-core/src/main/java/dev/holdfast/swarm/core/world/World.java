@@ -11,7 +11,7 @@ import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.cluster.Workload;
-import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.config.SwarmConfig;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.peer.HypotheticalLoss;
@@ -116,8 +116,8 @@ public record World(
     }
 
     /** Returns the policy that is in effect on this host. */
-    public HealMode policy() {
-        return config.heal().mode();
+    public RecoveryPolicy policy() {
+        return config.heal().policy();
     }
 
     /** Returns how well this host can serve its VIPs. */

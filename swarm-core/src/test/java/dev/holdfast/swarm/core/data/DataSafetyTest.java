@@ -12,7 +12,7 @@ import dev.holdfast.swarm.core.cluster.NodeSetup;
 import dev.holdfast.swarm.core.cluster.OwnNode;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.TaskState;
-import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.finding.DataFindings;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.gate.Gate;
@@ -324,9 +324,9 @@ class DataSafetyTest {
     }
 
     @Test
-    void doesNotPinInObserveMode() {
+    void doesNotPinUnderObservePolicy() {
         swarm.runsOn("m1").poll();
-        swarm.builder.withHealMode(HealMode.OBSERVE);
+        swarm.builder.withPolicy(RecoveryPolicy.OBSERVE);
         Plan.Act restart =
                 new Plan.Act(RESTART.operation(), Reason.OVERLAY_PARTITIONED, RequiredPolicy.AT_LEAST_MANUAL);
         assertThat(admit(restart)).isEqualTo(new Plan.WouldAct(restart));

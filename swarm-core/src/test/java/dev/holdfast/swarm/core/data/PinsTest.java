@@ -11,7 +11,7 @@ import dev.holdfast.swarm.core.cluster.NodeState;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.cluster.Workload;
-import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.finding.DataFindings;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.peer.PeerRequest;
@@ -100,9 +100,9 @@ class PinsTest {
             FAILURE,               pin db on host3
             CANCELED,             ''
             """)
-    void pinsAfterForceEvenAfterAgentRestartAndInObserveMode(Result result, String expectedPlan) {
+    void pinsAfterForceEvenAfterAgentRestartAndUnderObservePolicy(Result result, String expectedPlan) {
         swarm.loseLeader().force(result);
-        swarm.builder.restartAgent().withHealMode(HealMode.OBSERVE);
+        swarm.builder.restartAgent().withPolicy(RecoveryPolicy.OBSERVE);
         swarm.poll();
         assertThat(swarm.describePlan(Rules.PIN)).isEqualTo(expectedPlan);
     }

@@ -45,7 +45,7 @@ class DiagnosisTest {
             "not-running: no such file; its log ends with: level=panic msg=\"tocommit(54) is out of range"
                     + " [lastIndex(23)]. Was the raft log corrupted, truncated, or lost?\"";
 
-    /** Builds {@link NodeFacts} that show no problem until one is added. */
+    /** Builds {@link DiagnosisEvidence} that show no problem until one is added. */
     static final class FactsBuilder {
         private Optional<Manager> self = Optional.empty();
         private List<Manager> otherManagers = List.of();
@@ -75,8 +75,8 @@ class DiagnosisTest {
             return this;
         }
 
-        NodeFacts build() {
-            return new NodeFacts(
+        DiagnosisEvidence build() {
+            return new DiagnosisEvidence(
                     self,
                     otherManagers,
                     agentWithLeader,

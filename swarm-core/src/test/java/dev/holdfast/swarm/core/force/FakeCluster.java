@@ -34,7 +34,7 @@ import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.config.HealConfig;
-import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.config.SwarmConfig;
 import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.core.gate.AgentReportFactory;
@@ -85,13 +85,13 @@ final class FakeCluster {
     /** The time between two reconciliation rounds, and so the time until an agent notices a change. */
     static final Duration ROUND = Duration.ofSeconds(1);
     /** The default of {@code swarm.heal.hold}: how long the quorum must be lost before a forced recovery. */
-    static final Duration HOLD = Duration.ofSeconds(30);
+    static final Duration RECOVERY_DELAY = Duration.ofSeconds(30);
     /** The default of {@code swarm.heal.boot-grace}: how long a forced recovery waits for other managers to boot. */
     static final Duration BOOT_GRACE = Duration.ofMinutes(5);
     /** The default of {@code swarm.heal.patience}, the longest wait. It applies while all services still run. */
     static final Duration PATIENCE = Duration.ofMinutes(10);
 
-    static final Duration LONGER_THAN_HOLD = HOLD.plusSeconds(10);
+    static final Duration LONGER_THAN_DELAY = RECOVERY_DELAY.plusSeconds(10);
     static final Duration LONGER_THAN_PATIENCE = PATIENCE.plusSeconds(100);
 
     static final InetAddress VIP = ip(70);
@@ -208,8 +208,8 @@ final class FakeCluster {
                     /* enabled= */ true, SwarmConfig.DEFAULT_DOCKER_HOST, advertise, heal, Set.of(VIP))));
         }
 
-        void setHealMode(HealMode mode) {
-            builder.withHealMode(mode);
+        void setPolicy(RecoveryPolicy policy) {
+            builder.withPolicy(policy);
         }
 
         void setMaster(boolean master) {
@@ -462,8 +462,8 @@ final class FakeCluster {
     private static HealConfig healConfigWithoutBootGrace(Witness... witnesses) {
         HealConfig defaults = HealConfig.defaults();
         return new HealConfig(
-                defaults.mode(),
-                defaults.hold(),
+                defaults.policy(),
+                defaults.recoveryDelay(),
                 List.of(witnesses),
                 /* backoffMin= */ Duration.ofSeconds(40),
                 defaults.backoffMax(),

@@ -1,7 +1,7 @@
 package dev.holdfast.swarm.core.force;
 
 import static dev.holdfast.swarm.core.cluster.SwarmState.INACTIVE;
-import static dev.holdfast.swarm.core.force.FakeCluster.HOLD;
+import static dev.holdfast.swarm.core.force.FakeCluster.RECOVERY_DELAY;
 import static dev.holdfast.swarm.core.force.FakeCluster.ROUND;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -17,7 +17,7 @@ import java.time.Duration;
  * <p>In the {@link FakeCluster}, host 1 is VRRP MASTER, and the cluster's assertions let time pass and then check the
  * plan of host 1. {@code loseHosts} powers off the hosts with the given numbers and leaves the others without a leader.
  * Unless a test interferes, host 1 notices a lost quorum after one {@code ROUND} (1 s), and forces a new cluster when
- * the {@code HOLD} (30 s) has passed.
+ * the {@code RECOVERY_DELAY} (30 s) has passed.
  */
 class ForceBackoffTest {
     /** The default of the longest backoff. */
@@ -27,11 +27,11 @@ class ForceBackoffTest {
 
     @ClusterTest(managers = 2)
     void backsOffAndThenCoolsDownAfterFailedForces(FakeCluster cluster) {
-        // This also raises the minimum backoff to 40 s, so that the backoff outlasts the hold.
+        // This also raises the minimum backoff to 40 s, so that the backoff outlasts the recovery delay.
         cluster.host1.configureWithoutBootGrace();
         cluster.host1.forceResult = Result.FAILURE;
         cluster.loseHosts(2);
-        cluster.host1.assertForcesWithin(HOLD.plus(ROUND));
+        cluster.host1.assertForcesWithin(RECOVERY_DELAY.plus(ROUND));
         cluster.assertWaitsAfter(RAISED_MIN_BACKOFF.minus(ROUND), Reason.BACKOFF);
 
         // Two maximum backoffs have then passed since the first forced recovery, so two more forced recoveries have
@@ -48,18 +48,18 @@ class ForceBackoffTest {
     }
 
     @ClusterTest(managers = 2)
-    void restartsHoldAfterFailedForce(FakeCluster cluster) {
+    void restartsDelayAfterFailedForce(FakeCluster cluster) {
         cluster.host1.forceResult = Result.FAILURE;
         cluster.loseHosts(2);
-        cluster.host1.assertForcesWithin(HOLD.plus(ROUND));
-        cluster.assertWaitsAfter(HOLD.minus(ROUND), Reason.HOLD);
+        cluster.host1.assertForcesWithin(RECOVERY_DELAY.plus(ROUND));
+        cluster.assertWaitsAfter(RECOVERY_DELAY.minus(ROUND), Reason.RECOVERY_DELAY);
     }
 
     @ClusterTest(managers = 2)
     void usesMaximumBackoffAfterCrashDuringForce(FakeCluster cluster) {
         cluster.host1.forceResult = Result.UNKNOWN;
         cluster.loseHosts(2);
-        cluster.host1.assertForcesWithin(HOLD.plus(ROUND));
+        cluster.host1.assertForcesWithin(RECOVERY_DELAY.plus(ROUND));
 
         cluster.host1.restartAgent();
         cluster.assertWaitsAfter(MAX_BACKOFF.minus(ROUND), Reason.BACKOFF);
@@ -75,7 +75,7 @@ class ForceBackoffTest {
             cluster.host1.listedManagers = FakeCluster.managers(/* count= */ 2, /* leader= */ 1);
             cluster.run(ROUND);
             cluster.loseHosts(2);
-            cluster.run(HOLD.plusSeconds(5));
+            cluster.run(RECOVERY_DELAY.plusSeconds(5));
         }
         cluster.assertWaitsAfter(ROUND, Reason.COOLDOWN);
         assertThat(cluster.hostsThatForced()).hasSize(3);
@@ -85,7 +85,7 @@ class ForceBackoffTest {
     void reportsStuckDockerIfFailedForceLeavesNodeInactive(FakeCluster cluster) {
         cluster.host1.forceResult = Result.FAILURE;
         cluster.loseHosts(2);
-        cluster.host1.assertForcesWithin(HOLD.plus(ROUND));
+        cluster.host1.assertForcesWithin(RECOVERY_DELAY.plus(ROUND));
 
         // Without a Raft log on disk, the node seems to have left the Swarm on purpose.
         cluster.host1.state = INACTIVE;

@@ -1,9 +1,9 @@
 package dev.holdfast.swarm.core.force;
 
 import static dev.holdfast.swarm.core.cluster.SwarmState.DOCKER_DOWN;
-import static dev.holdfast.swarm.core.force.FakeCluster.HOLD;
-import static dev.holdfast.swarm.core.force.FakeCluster.LONGER_THAN_HOLD;
+import static dev.holdfast.swarm.core.force.FakeCluster.LONGER_THAN_DELAY;
 import static dev.holdfast.swarm.core.force.FakeCluster.LONGER_THAN_PATIENCE;
+import static dev.holdfast.swarm.core.force.FakeCluster.RECOVERY_DELAY;
 import static dev.holdfast.swarm.core.force.FakeCluster.ROUND;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -13,7 +13,7 @@ import dev.holdfast.swarm.core.cluster.DockerFault;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
-import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.core.gate.Gate;
 import dev.holdfast.swarm.core.plan.Plan;
@@ -33,7 +33,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * <p>In the {@link FakeCluster}, host 1 is VRRP MASTER, and the cluster's assertions let time pass and then check the
  * plan of host 1. {@code loseHosts} powers off the hosts with the given numbers and leaves the others without a leader.
  * Unless a test interferes, host 1 notices a lost quorum after one {@code ROUND} (1 s), and forces a new cluster when
- * the {@code HOLD} (30 s) has passed.
+ * the {@code RECOVERY_DELAY} (30 s) has passed.
  */
 class ForceConditionsTest {
     private static final LocalFacts.AddressChange ADDRESS_CHANGE =
@@ -49,10 +49,10 @@ class ForceConditionsTest {
 
     @ClusterTest(managers = 2)
     void doesNotDecideOnStaleData(FakeCluster cluster) {
-        // The observe policy keeps the host from forcing a new cluster when the hold ends.
-        cluster.host1.setHealMode(HealMode.OBSERVE);
+        // The observe policy keeps the host from forcing a new cluster when the recovery delay ends.
+        cluster.host1.setPolicy(RecoveryPolicy.OBSERVE);
         cluster.loseHosts(2);
-        cluster.run(LONGER_THAN_HOLD);
+        cluster.run(LONGER_THAN_DELAY);
         cluster.host1.builder.advanceClock(SwarmSnapshot.MAX_AGE.plusSeconds(1));
         assertThat(Gate.ALL.decide(Rules.FORCE, cluster.host1.world()).reason()).isEqualTo(Reason.STALE_EVIDENCE);
     }
@@ -62,17 +62,17 @@ class ForceConditionsTest {
         cluster.loseHosts(2);
         cluster.host1.state = DOCKER_DOWN;
         cluster.host1.connectionFault = ConnectionFault.PERMISSION_DENIED;
-        cluster.assertRefusesAfter(LONGER_THAN_HOLD, Reason.SOCKET_NOT_PERMITTED);
+        cluster.assertRefusesAfter(LONGER_THAN_DELAY, Reason.SOCKET_NOT_PERMITTED);
     }
 
     @ClusterTest(managers = 2)
-    void onlyReportsForceInObserveMode(FakeCluster cluster) {
-        cluster.host1.setHealMode(HealMode.OBSERVE);
+    void onlyReportsForceUnderObservePolicy(FakeCluster cluster) {
+        cluster.host1.setPolicy(RecoveryPolicy.OBSERVE);
         cluster.loseHosts(2);
         cluster.assertWouldForceAfter(ofSeconds(100), Reason.QUORUM_LOST);
         assertThat(cluster.host1.plan.explanation()).contains("10.0.0.1");
 
-        cluster.host1.setHealMode(HealMode.GUARDED);
+        cluster.host1.setPolicy(RecoveryPolicy.GUARDED);
         cluster.host1.assertForcesWithin(ROUND);
     }
 
@@ -80,20 +80,20 @@ class ForceConditionsTest {
     void doesNotWarnOfMissingWitnessUnderManualPolicy(FakeCluster cluster) {
         cluster.host1.setGatewayOutcome(Witness.Outcome.ABSENT);
         cluster.loseHosts(2);
-        cluster.run(LONGER_THAN_HOLD);
+        cluster.run(LONGER_THAN_DELAY);
         assertThat(HealBlockers.findForRunningManager(cluster.host1.world()))
                 .extracting(Plan::reason)
                 .containsExactly(Reason.NO_WITNESS);
 
-        cluster.host1.setHealMode(HealMode.MANUAL);
+        cluster.host1.setPolicy(RecoveryPolicy.MANUAL);
         assertThat(HealBlockers.findForRunningManager(cluster.host1.world())).isEmpty();
     }
 
     @ClusterTest(managers = 2)
-    void appliesSameConditionsInObserveMode(FakeCluster cluster) {
-        cluster.host1.setHealMode(HealMode.OBSERVE);
+    void appliesSameConditionsUnderObservePolicy(FakeCluster cluster) {
+        cluster.host1.setPolicy(RecoveryPolicy.OBSERVE);
         cluster.loseLeader();
-        cluster.assertRefusesAfter(LONGER_THAN_HOLD, Reason.QUORUM_STILL_POSSIBLE);
+        cluster.assertRefusesAfter(LONGER_THAN_DELAY, Reason.QUORUM_STILL_POSSIBLE);
     }
 
     @ClusterTest(managers = 2)
@@ -102,14 +102,14 @@ class ForceConditionsTest {
         cluster.run(ROUND);
         cluster.host1.restartAgent();
         cluster.loseHosts(2);
-        cluster.assertRefusesAfter(LONGER_THAN_HOLD, Reason.AUTOLOCK);
+        cluster.assertRefusesAfter(LONGER_THAN_DELAY, Reason.AUTOLOCK);
     }
 
     @ClusterTest(managers = 2)
     void refusesWhileLiveRestoreIsEnabled(FakeCluster cluster) {
         cluster.host1.liveRestore = true;
         cluster.loseHosts(2);
-        cluster.assertRefusesAfter(LONGER_THAN_HOLD, Reason.LIVE_RESTORE);
+        cluster.assertRefusesAfter(LONGER_THAN_DELAY, Reason.LIVE_RESTORE);
 
         cluster.host1.liveRestore = false;
         cluster.host1.assertForcesWithin(ROUND);
@@ -119,7 +119,7 @@ class ForceConditionsTest {
     void refusesWhileDiskIsFull(FakeCluster cluster) {
         cluster.host1.freeBytes = 1 << 20; // 1 MiB; a new Raft log file needs 64 MB.
         cluster.loseHosts(2);
-        cluster.assertRefusesAfter(LONGER_THAN_HOLD, Reason.DISK_FULL);
+        cluster.assertRefusesAfter(LONGER_THAN_DELAY, Reason.DISK_FULL);
 
         cluster.host1.freeBytes = 1 << 30; // 1 GiB
         cluster.host1.assertForcesWithin(ROUND);
@@ -129,7 +129,7 @@ class ForceConditionsTest {
     void refusesWhileHostAddressIsChanged(FakeCluster cluster) {
         cluster.host1.addressChange = Optional.of(ADDRESS_CHANGE);
         cluster.loseHosts(2);
-        cluster.assertRefusesAfter(LONGER_THAN_HOLD, Reason.ADDRESS_CHANGED);
+        cluster.assertRefusesAfter(LONGER_THAN_DELAY, Reason.ADDRESS_CHANGED);
         assertThat(Diagnosis.find(cluster.host1.world()).orElseThrow().steps().getFirst())
                 .startsWith("sudo ip addr add 10.0.0.1/24 dev eth0");
 
@@ -144,7 +144,7 @@ class ForceConditionsTest {
                 FakeCluster.follower(2));
         cluster.run(ROUND);
         cluster.loseHosts(2);
-        cluster.host1.assertForcesWithin(HOLD.plus(ROUND));
+        cluster.host1.assertForcesWithin(RECOVERY_DELAY.plus(ROUND));
         assertThat(cluster.host1.forces.getFirst().request().port()).isEqualTo(4377);
     }
 
@@ -154,7 +154,7 @@ class ForceConditionsTest {
         // The host does not have the address that Docker reports, so advertising that address would be refused.
         cluster.host1.address = "10.0.0.99";
         cluster.loseHosts(2);
-        cluster.host1.assertForcesWithin(HOLD.plus(ROUND));
+        cluster.host1.assertForcesWithin(RECOVERY_DELAY.plus(ROUND));
     }
 
     @ClusterTest(managers = 2)
@@ -183,7 +183,7 @@ class ForceConditionsTest {
         cluster.loseHosts(2);
         cluster.host1.state = state;
         cluster.host1.fault = fault;
-        cluster.assertRefusesAfter(HOLD.multipliedBy(2), reason);
+        cluster.assertRefusesAfter(RECOVERY_DELAY.multipliedBy(2), reason);
     }
 
     @ParameterizedTest
@@ -196,7 +196,7 @@ class ForceConditionsTest {
         "1, SELF, WITNESS_IS_SELF",
         "2, ELSEWHERE, WITNESS_ON_OTHER_NETWORK"
     })
-    void requiresEveryWitnessAndRestartsHoldAfterIsolation(int failingIndex, Witness.Outcome outcome, Reason reason) {
+    void requiresEveryWitnessAndRestartsDelayAfterIsolation(int failingIndex, Witness.Outcome outcome, Reason reason) {
         Witness[] witnesses = {
             new Witness.Gateway(), new Witness.Host(FakeCluster.ip(250)), new Witness.Host(FakeCluster.ip(251))
         };
@@ -204,10 +204,10 @@ class ForceConditionsTest {
         cluster.host1.configureWithoutBootGrace(witnesses);
         cluster.host1.witnessOutcomes.put(witnesses[failingIndex], outcome);
         cluster.loseHosts(2);
-        cluster.assertRefusesAfter(HOLD.multipliedBy(2), reason);
+        cluster.assertRefusesAfter(RECOVERY_DELAY.multipliedBy(2), reason);
 
         cluster.host1.witnessOutcomes.clear();
-        cluster.assertWaitsAfter(HOLD, Reason.HOLD);
+        cluster.assertWaitsAfter(RECOVERY_DELAY, Reason.RECOVERY_DELAY);
         cluster.host1.assertForcesWithin(ROUND);
     }
 
@@ -229,6 +229,6 @@ class ForceConditionsTest {
             cluster.host1.setAdvertiseAddress(InetAddress.ofLiteral(configured));
         }
         cluster.host1.address = swarmAddress;
-        cluster.assertRefusesAfter(LONGER_THAN_HOLD, reason);
+        cluster.assertRefusesAfter(LONGER_THAN_DELAY, reason);
     }
 }

@@ -45,7 +45,7 @@ class ForceCoverageTest {
         List<FakeCluster> clusters = new ArrayList<>();
         List<Object> suites = List.of(
                 new ForceConditionsTest(),
-                new ForceHoldTest(),
+                new RecoveryDelayTest(),
                 new ForceQuorumTest(),
                 new ForceDelaysTest(),
                 new ForceBackoffTest(),

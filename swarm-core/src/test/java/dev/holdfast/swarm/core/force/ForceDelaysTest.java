@@ -4,9 +4,9 @@ import static dev.holdfast.swarm.core.cluster.SwarmState.DOCKER_DOWN;
 import static dev.holdfast.swarm.core.cluster.SwarmState.ELECTING;
 import static dev.holdfast.swarm.core.cluster.SwarmState.NO_LEADER;
 import static dev.holdfast.swarm.core.force.FakeCluster.BOOT_GRACE;
-import static dev.holdfast.swarm.core.force.FakeCluster.HOLD;
 import static dev.holdfast.swarm.core.force.FakeCluster.LONGER_THAN_PATIENCE;
 import static dev.holdfast.swarm.core.force.FakeCluster.PATIENCE;
+import static dev.holdfast.swarm.core.force.FakeCluster.RECOVERY_DELAY;
 import static dev.holdfast.swarm.core.force.FakeCluster.ROUND;
 import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * <p>In the {@link FakeCluster}, host 1 is VRRP MASTER, and the cluster's assertions let time pass and then check the
  * plan of host 1. {@code loseHosts} powers off the hosts with the given numbers and leaves the others without a leader.
  * Unless a test interferes, host 1 notices a lost quorum after one {@code ROUND} (1 s), and forces a new cluster when
- * the {@code HOLD} (30 s) has passed.
+ * the {@code RECOVERY_DELAY} (30 s) has passed.
  */
 class ForceDelaysTest {
     /** How long a manager is expected back after its agent has reported that Docker stopped. */
@@ -45,11 +45,11 @@ class ForceDelaysTest {
     }
 
     @ClusterTest(managers = 2)
-    void forcesAfterHoldIfServiceHasStopped(FakeCluster cluster) {
+    void forcesAfterDelayIfServiceHasStopped(FakeCluster cluster) {
         cluster.deployOn(List.of(1), "web");
         cluster.deployOn(List.of(2), "api");
         cluster.loseHosts(2);
-        cluster.host1.assertForcesWithin(HOLD.plus(ROUND));
+        cluster.host1.assertForcesWithin(RECOVERY_DELAY.plus(ROUND));
 
         // The operation records the tasks that it stops, in this case the task of web on host 1.
         assertThat(cluster.host1.forces.getFirst().tasks()).containsExactly("web1");
@@ -122,7 +122,7 @@ class ForceDelaysTest {
         cluster.host1.restartAgent();
         cluster.runSeconds(5);
         cluster.loseHosts(2);
-        cluster.host1.assertForcesWithin(HOLD.plus(ROUND));
+        cluster.host1.assertForcesWithin(RECOVERY_DELAY.plus(ROUND));
     }
 
     @ClusterTest(managers = 2)
@@ -139,7 +139,7 @@ class ForceDelaysTest {
         cluster.loseHosts(2);
         cluster.host1.uptime = BOOT_GRACE;
         cluster.host1.restartAgent();
-        cluster.host1.assertForcesWithin(HOLD.plus(ROUND));
+        cluster.host1.assertForcesWithin(RECOVERY_DELAY.plus(ROUND));
     }
 
     @ClusterTest(managers = 2)
@@ -158,7 +158,7 @@ class ForceDelaysTest {
         cluster.host1.configureWithoutBootGrace();
         cluster.loseHosts(2);
         cluster.host1.localState = SwarmSnapshot.LocalState.PENDING;
-        cluster.host1.assertForcesWithin(HOLD.plus(ROUND));
+        cluster.host1.assertForcesWithin(RECOVERY_DELAY.plus(ROUND));
     }
 
     /** The returning manager may have joined a cluster that was forced elsewhere. The wait lasts one boot grace. */
@@ -182,8 +182,8 @@ class ForceDelaysTest {
         cluster.assertWaitsAfter(ofSeconds(60), Reason.RETURN_GRACE);
 
         cluster.loseHosts(2);
-        // A manager counts as alive for one hold after its last reply.
-        cluster.host1.assertForcesWithin(HOLD);
+        // A manager counts as alive for one recovery delay after its last reply.
+        cluster.host1.assertForcesWithin(RECOVERY_DELAY);
     }
 
     /**

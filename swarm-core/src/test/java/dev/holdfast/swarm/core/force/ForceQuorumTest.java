@@ -1,8 +1,8 @@
 package dev.holdfast.swarm.core.force;
 
-import static dev.holdfast.swarm.core.force.FakeCluster.HOLD;
-import static dev.holdfast.swarm.core.force.FakeCluster.LONGER_THAN_HOLD;
+import static dev.holdfast.swarm.core.force.FakeCluster.LONGER_THAN_DELAY;
 import static dev.holdfast.swarm.core.force.FakeCluster.LONGER_THAN_PATIENCE;
+import static dev.holdfast.swarm.core.force.FakeCluster.RECOVERY_DELAY;
 import static dev.holdfast.swarm.core.force.FakeCluster.ROUND;
 import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
@@ -23,7 +23,7 @@ import java.util.Optional;
  * <p>In the {@link FakeCluster}, host 1 is VRRP MASTER, and the cluster's assertions let time pass and then check the
  * plan of host 1. {@code loseHosts} powers off the hosts with the given numbers and leaves the others without a leader.
  * Unless a test interferes, host 1 notices a lost quorum after one {@code ROUND} (1 s), and forces a new cluster when
- * the {@code HOLD} (30 s) has passed.
+ * the {@code RECOVERY_DELAY} (30 s) has passed.
  */
 class ForceQuorumTest {
     /** How long a manager counts as hidden after the last sign of a network problem. */
@@ -34,13 +34,13 @@ class ForceQuorumTest {
     @ClusterTest(managers = 3)
     void forcesAfterLosingTwoOfThreeManagers(FakeCluster cluster) {
         cluster.loseHosts(2, 3);
-        cluster.host1.assertForcesWithin(HOLD.plus(ROUND));
+        cluster.host1.assertForcesWithin(RECOVERY_DELAY.plus(ROUND));
     }
 
     @ClusterTest(managers = 5)
     void forcesAfterLosingThreeOfFiveManagers(FakeCluster cluster) {
         cluster.loseHosts(3, 4, 5);
-        cluster.host1.assertForcesWithin(HOLD.plus(ROUND));
+        cluster.host1.assertForcesWithin(RECOVERY_DELAY.plus(ROUND));
     }
 
     @ClusterTest(managers = 2)
@@ -53,7 +53,7 @@ class ForceQuorumTest {
     @ClusterTest(managers = 3)
     void refusesWhileOtherManagersHaveQuorum(FakeCluster cluster) {
         cluster.loseLeader();
-        cluster.assertRefusesAfter(LONGER_THAN_HOLD, Reason.OTHERS_MAY_HAVE_QUORUM);
+        cluster.assertRefusesAfter(LONGER_THAN_DELAY, Reason.OTHERS_MAY_HAVE_QUORUM);
     }
 
     @ClusterTest(managers = 2)
@@ -62,7 +62,7 @@ class ForceQuorumTest {
         cluster.runSeconds(20);
         cluster.host1.restartAgent();
         cluster.host1.listedManagers = FakeCluster.managers(/* count= */ 1);
-        cluster.assertWaitsAfter(HOLD, Reason.HOLD);
+        cluster.assertWaitsAfter(RECOVERY_DELAY, Reason.RECOVERY_DELAY);
         cluster.host1.assertForcesWithin(ROUND);
     }
 
@@ -71,7 +71,7 @@ class ForceQuorumTest {
         cluster.host1.listedManagers = FakeCluster.managers(/* count= */ 1, /* leader= */ 1);
         cluster.run(ROUND);
         cluster.loseHosts(2);
-        cluster.assertRefusesAfter(LONGER_THAN_HOLD, Reason.MANAGERS_UNKNOWN);
+        cluster.assertRefusesAfter(LONGER_THAN_DELAY, Reason.MANAGERS_UNKNOWN);
     }
 
     @ClusterTest(managers = 2)
@@ -80,7 +80,7 @@ class ForceQuorumTest {
                 List.of(FakeCluster.leader(1), FakeCluster.managerAt("m2", Optional.empty(), /* isLeader= */ false));
         cluster.run(ROUND);
         cluster.loseHosts(2);
-        cluster.assertRefusesAfter(LONGER_THAN_HOLD, Reason.MANAGER_NOT_PROBED);
+        cluster.assertRefusesAfter(LONGER_THAN_DELAY, Reason.MANAGER_NOT_PROBED);
 
         cluster.host1.listedManagers = FakeCluster.managers(/* count= */ 2);
         cluster.host1.assertForcesWithin(ROUND);
@@ -94,7 +94,7 @@ class ForceQuorumTest {
         cluster.loseHosts(2);
         cluster.host1.listedManagers = List.of(
                 FakeCluster.managerAt("m2", Optional.of(new Endpoint("10.0.0.9", 2377)), /* isLeader= */ false));
-        cluster.assertRefusesAfter(LONGER_THAN_HOLD, Reason.QUORUM_STILL_POSSIBLE);
+        cluster.assertRefusesAfter(LONGER_THAN_DELAY, Reason.QUORUM_STILL_POSSIBLE);
     }
 
     /** Hosts 1 and 2 are a minority of the last leader's five managers, but all of the two that Docker now lists. */
@@ -102,7 +102,7 @@ class ForceQuorumTest {
     void refusesIfOnlyShorterManagerListHasQuorum(FakeCluster cluster) {
         cluster.loseHosts(3, 4, 5);
         cluster.host1.listedManagers = FakeCluster.managers(/* count= */ 2);
-        cluster.assertRefusesAfter(LONGER_THAN_HOLD, Reason.QUORUM_STILL_POSSIBLE);
+        cluster.assertRefusesAfter(LONGER_THAN_DELAY, Reason.QUORUM_STILL_POSSIBLE);
     }
 
     @ClusterTest(managers = 3)
@@ -113,13 +113,13 @@ class ForceQuorumTest {
     }
 
     @ClusterTest(managers = 2)
-    void countsManagerAsAliveForHoldAfterSingleReply(FakeCluster cluster) {
+    void countsManagerAsAliveForDelayAfterSingleReply(FakeCluster cluster) {
         cluster.loseHosts(2);
         cluster.runSeconds(20);
         cluster.host1.probeOverrides.put(/* host number */ 2, ProbeOutcome.ANSWERS);
         cluster.run(ROUND);
         cluster.host1.probeOverrides.clear();
-        cluster.assertRefusesAfter(HOLD.minus(ROUND), Reason.QUORUM_STILL_POSSIBLE);
+        cluster.assertRefusesAfter(RECOVERY_DELAY.minus(ROUND), Reason.QUORUM_STILL_POSSIBLE);
         cluster.host1.assertForcesWithin(ROUND);
     }
 
@@ -150,7 +150,7 @@ class ForceQuorumTest {
         cluster.host1.routedOverVpn = true;
         cluster.letAgentsObserve();
         cluster.loseHosts(2);
-        cluster.host1.assertForcesWithin(HOLD.plus(ROUND));
+        cluster.host1.assertForcesWithin(RECOVERY_DELAY.plus(ROUND));
     }
 
     /** Host 2's VRRP advertisements arrive although it answers no probes, so it is running. */

@@ -1,13 +1,13 @@
 package dev.holdfast.swarm.core.force;
 
-import static dev.holdfast.swarm.core.force.FakeCluster.HOLD;
 import static dev.holdfast.swarm.core.force.FakeCluster.PATIENCE;
+import static dev.holdfast.swarm.core.force.FakeCluster.RECOVERY_DELAY;
 import static dev.holdfast.swarm.core.force.FakeCluster.ROUND;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.core.cluster.ApiReply;
-import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.ForceFindings;
@@ -29,8 +29,8 @@ import org.junit.jupiter.api.Test;
  * cluster if host 2 were lost. Most tests then really lose host 2 and check that the prediction comes true. The
  * witness, whose reply shows that a host is not isolated, is the gateway.
  *
- * <p>Host N has the node ID mN and the agent name aN. A forced recovery follows after the {@code HOLD} (30 s) if a
- * service has stopped, and after the {@code PATIENCE} (10 min) if all services still run.
+ * <p>Host N has the node ID mN and the agent name aN. A forced recovery follows after the {@code RECOVERY_DELAY} (30 s)
+ * if a service has stopped, and after the {@code PATIENCE} (10 min) if all services still run.
  */
 class ForecasterTest {
 
@@ -80,7 +80,7 @@ class ForecasterTest {
     void predictsEarlyForceIfServiceWouldStop(FakeCluster cluster) {
         cluster.deployOn(List.of(1), "web");
         cluster.deployOn(List.of(2), "api");
-        assertForcePredictedAfter(cluster, HOLD);
+        assertForcePredictedAfter(cluster, RECOVERY_DELAY);
     }
 
     @ClusterTest(managers = 2)
@@ -97,7 +97,7 @@ class ForecasterTest {
 
     @ClusterTest(managers = 2)
     void predictsWaitForOperatorUnderManualPolicy(FakeCluster cluster) {
-        cluster.host1.setHealMode(HealMode.MANUAL);
+        cluster.host1.setPolicy(RecoveryPolicy.MANUAL);
         PeerReply.Forecast forecast = forecastLossOfHost2(cluster);
 
         assertThat(forecast.verdict()).isEqualTo(PeerReply.Forecast.Verdict.REFUSE);
@@ -105,8 +105,8 @@ class ForecasterTest {
     }
 
     @ClusterTest(managers = 2)
-    void predictsNoRealForceInObserveMode(FakeCluster cluster) {
-        cluster.host1.setHealMode(HealMode.OBSERVE);
+    void predictsNoRealForceUnderObservePolicy(FakeCluster cluster) {
+        cluster.host1.setPolicy(RecoveryPolicy.OBSERVE);
         assertThat(forecastLossOfHost2(cluster).verdict()).isEqualTo(PeerReply.Forecast.Verdict.WOULD_FORCE);
     }
 
@@ -188,7 +188,7 @@ class ForecasterTest {
         assertThat(forecastLossOfHost2(cluster).reason()).isEqualTo(reason);
 
         cluster.loseHosts(2);
-        cluster.assertRefusesAfter(HOLD.multipliedBy(2), reason);
+        cluster.assertRefusesAfter(RECOVERY_DELAY.multipliedBy(2), reason);
     }
 
     private static void assertForcePredictedAfter(FakeCluster cluster, Duration delay) {

@@ -4,8 +4,8 @@ import static dev.holdfast.swarm.core.cluster.SwarmState.ELECTING;
 import static dev.holdfast.swarm.core.cluster.SwarmState.HAS_LEADER;
 import static dev.holdfast.swarm.core.cluster.SwarmState.INACTIVE;
 import static dev.holdfast.swarm.core.cluster.SwarmState.NO_LEADER;
-import static dev.holdfast.swarm.core.force.FakeCluster.HOLD;
-import static dev.holdfast.swarm.core.force.FakeCluster.LONGER_THAN_HOLD;
+import static dev.holdfast.swarm.core.force.FakeCluster.LONGER_THAN_DELAY;
+import static dev.holdfast.swarm.core.force.FakeCluster.RECOVERY_DELAY;
 import static dev.holdfast.swarm.core.force.FakeCluster.ROUND;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -14,7 +14,7 @@ import dev.holdfast.swarm.core.WorldBuilder;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.ProbeOutcome;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
-import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Test;
  * <p>In the {@link FakeCluster}, host 1 is VRRP MASTER, and the cluster's assertions let time pass and then check the
  * plan of host 1. {@code loseHosts} powers off the hosts with the given numbers and leaves the others without a leader.
  * Unless a test interferes, host 1 notices a lost quorum after one {@code ROUND} (1 s), and forces a new cluster when
- * the {@code HOLD} (30 s) has passed.
+ * the {@code RECOVERY_DELAY} (30 s) has passed.
  */
 class HealNowTest {
     private static final LocalFacts.AddressChange ADDRESS_CHANGE =
@@ -45,7 +45,7 @@ class HealNowTest {
         // Something accepts connections on host 2's Raft port, but has no manager certificate.
         cluster.host1.probeOverrides.put(2, ProbeOutcome.ANSWERS);
         cluster.host1.builder.stub(new Query.VerifyManagerCertificate(new Endpoint("10.0.0.2", 2377)), false);
-        cluster.assertRefusesAfter(HOLD.multipliedBy(2), Reason.QUORUM_STILL_POSSIBLE);
+        cluster.assertRefusesAfter(RECOVERY_DELAY.multipliedBy(2), Reason.QUORUM_STILL_POSSIBLE);
 
         cluster.host1.requestHealNow();
         cluster.host1.assertForcesWithin(ROUND);
@@ -56,7 +56,7 @@ class HealNowTest {
         cluster.loseHosts(2, 3);
         int nonManagerHost = 9;
         cluster.host1.builder.receiveReports(WorldBuilder.report(nonManagerHost, HAS_LEADER));
-        cluster.assertRefusesAfter(HOLD.multipliedBy(2), Reason.PEER_SEES_LEADER);
+        cluster.assertRefusesAfter(RECOVERY_DELAY.multipliedBy(2), Reason.PEER_SEES_LEADER);
 
         cluster.host1.requestHealNow();
         assertThat(ForceConditions.findOverriddenObjections(cluster.host1.world()))
@@ -70,7 +70,7 @@ class HealNowTest {
     void delaysHealNowUntilManagersAreProbed(FakeCluster cluster) {
         cluster.host1.setMaster(false);
         cluster.loseHosts(2);
-        cluster.run(LONGER_THAN_HOLD);
+        cluster.run(LONGER_THAN_DELAY);
         cluster.host1.requestHealNow();
         assertThat(ForceConditions.decideOnOperatorRequest(ForceConditions.ALL, cluster.host1.world())
                         .reason())
@@ -79,9 +79,9 @@ class HealNowTest {
 
     @ClusterTest(managers = 2)
     void overridesPrecautionsForHealNow(FakeCluster cluster) {
-        cluster.host1.setHealMode(HealMode.OBSERVE);
+        cluster.host1.setPolicy(RecoveryPolicy.OBSERVE);
         // Four precautions apply: the host is not MASTER, may be isolated, has just started Docker, and is in the
-        // hold.
+        // recovery delay.
         cluster.host1.setMaster(false);
         cluster.host1.setGatewayOutcome(Witness.Outcome.SILENT);
         cluster.host1.localState = SwarmSnapshot.LocalState.PENDING;
@@ -92,7 +92,7 @@ class HealNowTest {
         cluster.assertIdleAfter(ROUND, Reason.NOT_MASTER);
         assertThat(ForceConditions.findOverriddenObjections(cluster.host1.world()))
                 .extracting(Plan::reasonLabel)
-                .containsExactly("not-master", "hold", "boot-grace", "witness-unreachable");
+                .containsExactly("not-master", "recovery-delay", "boot-grace", "witness-unreachable");
 
         cluster.host1.requestHealNow();
         cluster.host1.assertForcesWithin(ROUND);
@@ -110,11 +110,11 @@ class HealNowTest {
     }
 
     @ClusterTest(managers = 2)
-    void cancelsHealNowWhenHealModeChanges(FakeCluster cluster) {
+    void cancelsHealNowWhenPolicyChanges(FakeCluster cluster) {
         cluster.loseHosts(2);
         cluster.runSeconds(20);
         cluster.host1.requestHealNow();
-        cluster.host1.setHealMode(HealMode.OBSERVE);
+        cluster.host1.setPolicy(RecoveryPolicy.OBSERVE);
         cluster.assertWouldForceAfter(ofSeconds(60), Reason.QUORUM_LOST);
     }
 
@@ -140,12 +140,12 @@ class HealNowTest {
 
         // Hosts 1 and 2 can elect a leader together.
         cluster.loseHosts(3);
-        cluster.assertRefusesAfter(LONGER_THAN_HOLD, Reason.QUORUM_STILL_POSSIBLE);
+        cluster.assertRefusesAfter(LONGER_THAN_DELAY, Reason.QUORUM_STILL_POSSIBLE);
 
         // The quorum is really lost, but host 1 is in no state to force a new cluster.
         cluster.host1.addressChange = Optional.of(ADDRESS_CHANGE);
         cluster.loseHosts(2);
-        cluster.assertRefusesAfter(LONGER_THAN_HOLD, Reason.ADDRESS_CHANGED);
+        cluster.assertRefusesAfter(LONGER_THAN_DELAY, Reason.ADDRESS_CHANGED);
 
         cluster.host1.addressChange = Optional.empty();
         cluster.host1.makeStateDirReadOnly();
@@ -159,7 +159,7 @@ class HealNowTest {
         cluster.loseHosts(2);
         // The agent infers autolock from an encrypted node key.
         cluster.host1.keyEncrypted = true;
-        cluster.assertRefusesAfter(LONGER_THAN_HOLD, Reason.AUTOLOCK);
+        cluster.assertRefusesAfter(LONGER_THAN_DELAY, Reason.AUTOLOCK);
 
         cluster.host1.keyEncrypted = false;
         cluster.assertRefusesAfter(ROUND, Reason.DATA_UNKNOWN);

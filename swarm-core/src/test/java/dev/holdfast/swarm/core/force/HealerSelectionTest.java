@@ -3,10 +3,10 @@ package dev.holdfast.swarm.core.force;
 import static dev.holdfast.swarm.core.cluster.SwarmState.DOCKER_DOWN;
 import static dev.holdfast.swarm.core.cluster.SwarmState.HAS_LEADER;
 import static dev.holdfast.swarm.core.cluster.SwarmState.NO_LEADER;
-import static dev.holdfast.swarm.core.force.FakeCluster.HOLD;
-import static dev.holdfast.swarm.core.force.FakeCluster.LONGER_THAN_HOLD;
+import static dev.holdfast.swarm.core.force.FakeCluster.LONGER_THAN_DELAY;
 import static dev.holdfast.swarm.core.force.FakeCluster.LONGER_THAN_PATIENCE;
 import static dev.holdfast.swarm.core.force.FakeCluster.PATIENCE;
+import static dev.holdfast.swarm.core.force.FakeCluster.RECOVERY_DELAY;
 import static dev.holdfast.swarm.core.force.FakeCluster.ROUND;
 import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
@@ -15,7 +15,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.ProbeOutcome;
 import dev.holdfast.swarm.core.cluster.SwarmState;
-import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.plan.Plan;
@@ -40,21 +40,22 @@ import org.junit.jupiter.params.provider.ValueSource;
  * <p>In the {@link FakeCluster}, host 1 is VRRP MASTER, and the cluster's assertions let time pass and then check the
  * plan of host 1. {@code loseHosts} powers off the hosts with the given numbers and leaves the others without a leader.
  * Unless a test interferes, host 1 notices a lost quorum after one {@code ROUND} (1 s), and forces a new cluster when
- * the {@code HOLD} (30 s) has passed. Times in plain seconds are generous bounds unless a comment explains them.
+ * the {@code RECOVERY_DELAY} (30 s) has passed. Times in plain seconds are generous bounds unless a comment explains
+ * them.
  */
 @Tag("slow")
 class HealerSelectionTest {
     /** A Raft index above 10, the index with which all hosts start. */
     private static final long NEWER_INDEX = 50;
 
-    /** Long enough for the MASTER to delegate, and for the hold of the delegate to pass. */
-    private static final Duration SEVERAL_HOLDS = ofSeconds(100);
+    /** Long enough for the MASTER to delegate, and for the recovery delay of the delegate to pass. */
+    private static final Duration SEVERAL_DELAYS = ofSeconds(100);
 
     @ClusterTest(managers = 5)
     void countsManagerThatOnlyAnotherAgentReaches(FakeCluster cluster) {
         cluster.loseHosts(3, 4, 5);
         cluster.host2.probeOverrides.put(/* host number */ 3, ProbeOutcome.ANSWERS);
-        cluster.assertRefusesAfter(HOLD.multipliedBy(2), Reason.QUORUM_STILL_POSSIBLE);
+        cluster.assertRefusesAfter(RECOVERY_DELAY.multipliedBy(2), Reason.QUORUM_STILL_POSSIBLE);
         assertThat(cluster.host1.plan.detail().orElseThrow()).contains("host3 (10.0.0.3:2377) according to a2");
     }
 
@@ -62,9 +63,9 @@ class HealerSelectionTest {
     void refusesIfAnotherAgentReportsLeader(FakeCluster cluster) {
         cluster.loseHosts(3, 4, 5);
         cluster.host2.state = HAS_LEADER;
-        for (HealMode mode : HealMode.values()) {
-            cluster.host1.setHealMode(mode);
-            cluster.assertRefusesAfter(LONGER_THAN_HOLD, Reason.PEER_SEES_LEADER);
+        for (RecoveryPolicy policy : RecoveryPolicy.values()) {
+            cluster.host1.setPolicy(policy);
+            cluster.assertRefusesAfter(LONGER_THAN_DELAY, Reason.PEER_SEES_LEADER);
         }
         assertThat(cluster.hostsThatForced()).isEmpty();
     }
@@ -74,7 +75,7 @@ class HealerSelectionTest {
     void refusesIfOtherSurvivorHasNoAgent(FakeCluster cluster) {
         cluster.loseHosts(3, 4, 5);
         cluster.host2.agentRunning = false;
-        cluster.assertRefusesAfter(HOLD.multipliedBy(2), Reason.AGENT_NOT_REPORTING);
+        cluster.assertRefusesAfter(RECOVERY_DELAY.multipliedBy(2), Reason.AGENT_NOT_REPORTING);
     }
 
     /** An agent at another address does not count as the agent of host 2's manager. */
@@ -82,7 +83,7 @@ class HealerSelectionTest {
     void refusesIfSurvivorsAgentReportsDifferentAddress(FakeCluster cluster) {
         cluster.loseHosts(3, 4, 5);
         cluster.host2.address = "10.0.0.99";
-        cluster.assertRefusesAfter(HOLD.multipliedBy(2), Reason.AGENT_NOT_REPORTING);
+        cluster.assertRefusesAfter(RECOVERY_DELAY.multipliedBy(2), Reason.AGENT_NOT_REPORTING);
     }
 
     @ClusterTest(managers = 5)
@@ -95,21 +96,21 @@ class HealerSelectionTest {
         cluster.host2.assertPlan(Plan.Refuse.class, Reason.OTHER_MASTER);
 
         cluster.host1.witnessOutcomes.clear();
-        cluster.host1.assertForcesWithin(SEVERAL_HOLDS.multipliedBy(2));
+        cluster.host1.assertForcesWithin(SEVERAL_DELAYS.multipliedBy(2));
     }
 
     @ClusterTest(managers = 5)
     void prefersMasterWithNewerState(FakeCluster cluster) {
         cluster.host2.setMaster(true);
         loseQuorumWithNewerStateOnHost2(cluster);
-        cluster.host2.assertForcesWithin(SEVERAL_HOLDS.multipliedBy(2));
+        cluster.host2.assertForcesWithin(SEVERAL_DELAYS.multipliedBy(2));
     }
 
     @ClusterTest(managers = 5)
     void delegatesToSurvivorWithNewerState(FakeCluster cluster) {
         loseQuorumWithNewerStateOnHost2(cluster);
-        cluster.assertWaitsAfter(HOLD.plus(ROUND), Reason.BETTER_CANDIDATE);
-        cluster.host2.assertForcesWithin(SEVERAL_HOLDS);
+        cluster.assertWaitsAfter(RECOVERY_DELAY.plus(ROUND), Reason.BETTER_CANDIDATE);
+        cluster.host2.assertForcesWithin(SEVERAL_DELAYS);
     }
 
     @ClusterTest(managers = 5)
@@ -117,23 +118,23 @@ class HealerSelectionTest {
         loseQuorumWithNewerStateOnHost2(cluster);
         cluster.runSeconds(10);
         cluster.host1.setMaster(false);
-        cluster.assertIdleAfter(SEVERAL_HOLDS, Reason.NOT_MASTER);
+        cluster.assertIdleAfter(SEVERAL_DELAYS, Reason.NOT_MASTER);
         cluster.host2.assertPlan(Plan.Nothing.class, Reason.NOT_MASTER);
     }
 
     @ClusterTest(managers = 5)
-    void ignoresRequestFromMasterInObserveMode(FakeCluster cluster) {
-        cluster.host1.setHealMode(HealMode.OBSERVE);
+    void ignoresRequestFromMasterUnderObservePolicy(FakeCluster cluster) {
+        cluster.host1.setPolicy(RecoveryPolicy.OBSERVE);
         loseQuorumWithNewerStateOnHost2(cluster);
-        cluster.assertWaitsAfter(SEVERAL_HOLDS, Reason.BETTER_CANDIDATE);
+        cluster.assertWaitsAfter(SEVERAL_DELAYS, Reason.BETTER_CANDIDATE);
         cluster.host2.assertPlan(Plan.Nothing.class, Reason.NOT_MASTER);
     }
 
     @ClusterTest(managers = 5)
-    void doesNotBypassNewerSurvivorInObserveMode(FakeCluster cluster) {
-        cluster.host2.setHealMode(HealMode.OBSERVE);
+    void doesNotBypassNewerSurvivorUnderObservePolicy(FakeCluster cluster) {
+        cluster.host2.setPolicy(RecoveryPolicy.OBSERVE);
         loseQuorumWithNewerStateOnHost2(cluster);
-        cluster.assertWaitsAfter(SEVERAL_HOLDS, Reason.BETTER_CANDIDATE);
+        cluster.assertWaitsAfter(SEVERAL_DELAYS, Reason.BETTER_CANDIDATE);
         cluster.host2.assertPlan(Plan.WouldAct.class, Reason.QUORUM_LOST);
     }
 
@@ -142,10 +143,10 @@ class HealerSelectionTest {
         loseQuorumWithNewerStateOnHost2(cluster);
         // Over a route that has never worked, failed probes do not prove that the managers are down.
         cluster.host1.routedOverVpn = true;
-        cluster.assertRefusesAfter(SEVERAL_HOLDS, Reason.MANAGER_MAY_BE_BLOCKED);
+        cluster.assertRefusesAfter(SEVERAL_DELAYS, Reason.MANAGER_MAY_BE_BLOCKED);
 
         cluster.host1.routedOverVpn = false;
-        cluster.host2.assertForcesWithin(SEVERAL_HOLDS);
+        cluster.host2.assertForcesWithin(SEVERAL_DELAYS);
     }
 
     @ClusterTest(managers = 5)
@@ -153,8 +154,8 @@ class HealerSelectionTest {
         cluster.host1.setMaster(false);
         cluster.host2.setMaster(true);
         cluster.loseHosts(3, 4, 5);
-        // A third agent keeps asking host 1 to recover the Swarm, for twice the hold.
-        for (int i = 0; i < 2 * HOLD.toSeconds(); i++) {
+        // A third agent keeps asking host 1 to recover the Swarm, for twice the recovery delay.
+        for (int i = 0; i < 2 * RECOVERY_DELAY.toSeconds(); i++) {
             cluster.run(ROUND);
             cluster.host1.builder.apply(new Observation.PeerRequested("a3", new PeerRequest.Heal()));
         }
@@ -166,21 +167,21 @@ class HealerSelectionTest {
         cluster.host1.makeStateDirReadOnly();
         cluster.loseHosts(3, 4, 5);
         cluster.assertWaitsAfter(ofSeconds(20), Reason.RECOVERY_DELEGATED);
-        cluster.host2.assertForcesWithin(SEVERAL_HOLDS);
+        cluster.host2.assertForcesWithin(SEVERAL_DELAYS);
     }
 
     @ClusterTest(managers = 5)
     void delegatesIfDiskIsFull(FakeCluster cluster) {
         cluster.host1.freeBytes = 0;
         cluster.loseHosts(3, 4, 5);
-        cluster.host2.assertForcesWithin(SEVERAL_HOLDS);
+        cluster.host2.assertForcesWithin(SEVERAL_DELAYS);
     }
 
     @ClusterTest(managers = 5)
     void delegatesIfLiveRestoreIsEnabled(FakeCluster cluster) {
         cluster.host1.liveRestore = true;
         cluster.loseHosts(3, 4, 5);
-        cluster.host2.assertForcesWithin(SEVERAL_HOLDS);
+        cluster.host2.assertForcesWithin(SEVERAL_DELAYS);
     }
 
     /** Without a gateway as its witness, host 1 cannot check whether it is isolated. Host 2 can. */
@@ -188,14 +189,14 @@ class HealerSelectionTest {
     void delegatesIfMasterHasNoWitness(FakeCluster cluster) {
         cluster.host1.setGatewayOutcome(Witness.Outcome.ABSENT);
         cluster.loseHosts(3, 4, 5);
-        cluster.host2.assertForcesWithin(SEVERAL_HOLDS);
+        cluster.host2.assertForcesWithin(SEVERAL_DELAYS);
     }
 
     @ClusterTest(managers = 5)
     void delegatesIfAdvertiseAddressIsUnusable(FakeCluster cluster) {
         cluster.host1.setAdvertiseAddress(FakeCluster.VIP);
         cluster.loseHosts(3, 4, 5);
-        cluster.host2.assertForcesWithin(SEVERAL_HOLDS);
+        cluster.host2.assertForcesWithin(SEVERAL_DELAYS);
     }
 
     /** If the gateway exists but is unreachable, every host that the MASTER still reaches may be isolated too. */
@@ -203,7 +204,7 @@ class HealerSelectionTest {
     void doesNotDelegateIfMasterIsIsolated(FakeCluster cluster) {
         cluster.host1.setGatewayOutcome(Witness.Outcome.SILENT);
         cluster.loseHosts(3, 4, 5);
-        cluster.assertRefusesAfter(SEVERAL_HOLDS, Reason.WITNESS_UNREACHABLE);
+        cluster.assertRefusesAfter(SEVERAL_DELAYS, Reason.WITNESS_UNREACHABLE);
     }
 
     /** A node can still come up as leader after a forced recovery that seemed to fail. */
@@ -211,7 +212,7 @@ class HealerSelectionTest {
     void doesNotDelegateWhileOwnForceMayStillSucceed(FakeCluster cluster) {
         cluster.host1.forceResult = Result.FAILURE;
         cluster.loseHosts(3, 4, 5);
-        cluster.host1.assertForcesWithin(HOLD.plus(ROUND));
+        cluster.host1.assertForcesWithin(RECOVERY_DELAY.plus(ROUND));
 
         // Until the cooldown after its forced recovery ends, host 1 refuses instead of asking host 2.
         cluster.host1.state = DOCKER_DOWN;
@@ -223,7 +224,7 @@ class HealerSelectionTest {
         cluster.host1.makeStateDirReadOnly();
         cluster.host2.setMaster(true);
         cluster.loseHosts(3, 4, 5);
-        cluster.host2.assertForcesWithin(SEVERAL_HOLDS);
+        cluster.host2.assertForcesWithin(SEVERAL_DELAYS);
     }
 
     @ParameterizedTest
@@ -232,7 +233,8 @@ class HealerSelectionTest {
         FakeCluster cluster = FakeCluster.withManagers(2);
         cluster.loseLeader();
         cluster.host1.state = state;
-        // The time covers the hold and the longest wait, three minutes for a Docker daemon that may be restarting.
+        // The time covers the recovery delay and the longest wait, three minutes for a Docker daemon that may be
+        // restarting.
         cluster.host2.assertForcesWithin(ofSeconds(250));
     }
 
@@ -245,12 +247,12 @@ class HealerSelectionTest {
             GUARDED,                MANUAL,         0
             """)
     void delegatesFromWorkerOnlyIfBothPoliciesAllowForcing(
-            HealMode workerPolicy, HealMode managerPolicy, int expectedForces) {
+            RecoveryPolicy workerPolicy, RecoveryPolicy managerPolicy, int expectedForces) {
         FakeCluster cluster = new FakeCluster(/* managers= */ 2, /* workers= */ 1);
         cluster.host1.setMaster(false);
         cluster.host(3).setMaster(true);
-        cluster.host(3).setHealMode(workerPolicy);
-        cluster.host1.setHealMode(managerPolicy);
+        cluster.host(3).setPolicy(workerPolicy);
+        cluster.host1.setPolicy(managerPolicy);
         cluster.letAgentsObserve();
         cluster.loseHosts(2);
         cluster.runSeconds(100);
@@ -266,7 +268,7 @@ class HealerSelectionTest {
         cluster.host(7).setMaster(true);
         cluster.letAgentsObserve();
         cluster.loseHosts(3, 4, 5);
-        cluster.host2.assertForcesWithin(SEVERAL_HOLDS.multipliedBy(2));
+        cluster.host2.assertForcesWithin(SEVERAL_DELAYS.multipliedBy(2));
     }
 
     @Test
@@ -275,7 +277,7 @@ class HealerSelectionTest {
         cluster.host1.builder.stub(new Query.ListServices(), new ApiReply.NotSent<>());
         cluster.letAgentsObserve();
         cluster.loseHosts(3, 4, 5);
-        cluster.host2.assertForcesWithin(SEVERAL_HOLDS);
+        cluster.host2.assertForcesWithin(SEVERAL_DELAYS);
     }
 
     @ParameterizedTest
@@ -289,7 +291,7 @@ class HealerSelectionTest {
         cluster.run(LONGER_THAN_PATIENCE);
         cluster.loseHosts(2);
         cluster.host1.setMaster(true);
-        cluster.assertWaitsAfter(HOLD.minusSeconds(5), Reason.HOLD);
+        cluster.assertWaitsAfter(RECOVERY_DELAY.minusSeconds(5), Reason.RECOVERY_DELAY);
         // Because web still runs, the forced recovery waits for the longer PATIENCE (10 min).
         Duration margin = ofSeconds(100);
         cluster.assertWaitsAfter(PATIENCE.minus(margin), Reason.SERVICES_STILL_RUNNING);
@@ -305,15 +307,15 @@ class HealerSelectionTest {
     }
 
     @Test
-    void doesNotRestartHoldWhenWorkerDelegatesToLastManager() {
+    void doesNotRestartDelayWhenWorkerDelegatesToLastManager() {
         FakeCluster cluster = new FakeCluster(/* managers= */ 3, /* workers= */ 1);
         cluster.host1.setMaster(false);
         cluster.host(4).setMaster(true);
         cluster.letAgentsObserve();
         cluster.loseHosts(2, 3);
-        // The worker delegates only once host 1 reports "no leader". By then the hold has passed.
+        // The worker delegates only once host 1 reports "no leader". By then the recovery delay has passed.
         cluster.host1.state = SwarmState.ELECTING;
-        cluster.run(HOLD.plusSeconds(2));
+        cluster.run(RECOVERY_DELAY.plusSeconds(2));
         cluster.host1.state = SwarmState.NO_LEADER;
         cluster.host1.assertForcesWithin(ofSeconds(3));
     }

@@ -6,7 +6,7 @@ import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.core.WorldBuilder;
-import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.KnownPeers;
@@ -39,10 +39,10 @@ class MastershipAdviceTest {
 
         // A MASTER under the observe policy does not recover the Swarm. That suffices only for a host that would not
         // recover the Swarm either.
-        cluster.host1.setHealMode(HealMode.OBSERVE);
+        cluster.host1.setPolicy(RecoveryPolicy.OBSERVE);
         cluster.letAgentsObserve();
         assertThat(leavesRecoveryToOthers(cluster.host2)).isFalse();
-        cluster.host2.setHealMode(HealMode.MANUAL);
+        cluster.host2.setPolicy(RecoveryPolicy.MANUAL);
         assertThat(leavesRecoveryToOthers(cluster.host2)).isTrue();
 
         // Two MASTERs never rely on each other.

@@ -6,10 +6,10 @@ import static dev.holdfast.swarm.core.cluster.SwarmState.ELECTING;
 import static dev.holdfast.swarm.core.cluster.SwarmState.HAS_LEADER;
 import static dev.holdfast.swarm.core.cluster.SwarmState.NO_LEADER;
 import static dev.holdfast.swarm.core.cluster.SwarmState.WORKER;
-import static dev.holdfast.swarm.core.force.FakeCluster.HOLD;
-import static dev.holdfast.swarm.core.force.FakeCluster.LONGER_THAN_HOLD;
+import static dev.holdfast.swarm.core.force.FakeCluster.LONGER_THAN_DELAY;
 import static dev.holdfast.swarm.core.force.FakeCluster.LONGER_THAN_PATIENCE;
 import static dev.holdfast.swarm.core.force.FakeCluster.PATIENCE;
+import static dev.holdfast.swarm.core.force.FakeCluster.RECOVERY_DELAY;
 import static dev.holdfast.swarm.core.force.FakeCluster.ROUND;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -30,25 +30,26 @@ import org.junit.jupiter.params.provider.CsvSource;
  * <p>In the {@link FakeCluster}, host 1 is VRRP MASTER, and the cluster's assertions let time pass and then check the
  * plan of host 1. {@code loseHosts} powers off the hosts with the given numbers and leaves the others without a leader.
  * Unless a test interferes, host 1 notices a lost quorum after one {@code ROUND} (1 s), and forces a new cluster when
- * the {@code HOLD} (30 s) has passed. Times in plain seconds are generous bounds unless a comment explains them.
+ * the {@code RECOVERY_DELAY} (30 s) has passed. Times in plain seconds are generous bounds unless a comment explains
+ * them.
  */
 @Tag("slow")
 class RaftStateIsNewestTest {
     /** A Raft index above 10, the index with which all hosts start. */
     private static final long NEWER_INDEX = 50;
 
-    /** Long enough for the MASTER to delegate, and for the hold of the delegate to pass. */
-    private static final Duration SEVERAL_HOLDS = ofSeconds(100);
+    /** Long enough for the MASTER to delegate, and for the recovery delay of the delegate to pass. */
+    private static final Duration SEVERAL_DELAYS = ofSeconds(100);
 
     @ClusterTest(managers = 5)
     void waitsForNewerSurvivorUntilItIsLost(FakeCluster cluster) {
         loseQuorumWithNewerStateOnHost2(cluster);
         cluster.host2.state = ELECTING;
-        cluster.assertRefusesAfter(SEVERAL_HOLDS, Reason.BETTER_CANDIDATE);
+        cluster.assertRefusesAfter(SEVERAL_DELAYS, Reason.BETTER_CANDIDATE);
 
-        // Host 2 counts as lost one hold after its last report.
+        // Host 2 counts as lost one recovery delay after its last report.
         cluster.loseHosts(2);
-        cluster.run(HOLD.minusSeconds(5));
+        cluster.run(RECOVERY_DELAY.minusSeconds(5));
         cluster.host1.assertForcesWithin(ofSeconds(10));
     }
 
@@ -82,7 +83,7 @@ class RaftStateIsNewestTest {
     void doesNotWaitIfManagerOnlyBroke(FakeCluster cluster) {
         cluster.loseHosts(3);
         cluster.host2.state = BROKEN;
-        cluster.host1.assertForcesWithin(HOLD.plusSeconds(5));
+        cluster.host1.assertForcesWithin(RECOVERY_DELAY.plusSeconds(5));
     }
 
     @ClusterTest(managers = 5)
@@ -129,7 +130,7 @@ class RaftStateIsNewestTest {
         cluster.host1.state = HAS_LEADER;
         cluster.host1.listedManagers = FakeCluster.managers(/* count= */ 2, /* leader= */ 2);
         cluster.host1.indexInApi = cluster.host2.indexInApi;
-        cluster.run(LONGER_THAN_HOLD);
+        cluster.run(LONGER_THAN_DELAY);
         cluster.loseLeader();
         cluster.host2.state = DOCKER_DOWN;
         // Host 1 first waits three minutes, in case Docker on host 2 is only restarting.
@@ -144,7 +145,7 @@ class RaftStateIsNewestTest {
         cluster.host1.indexInApi = cluster.host2.indexInApi + 1;
         cluster.run(ROUND);
         cluster.loseHosts(3, 4, 5);
-        cluster.host2.assertForcesWithin(SEVERAL_HOLDS);
+        cluster.host2.assertForcesWithin(SEVERAL_DELAYS);
     }
 
     /** Host 1 keeps its leader 100 s longer than host 2, so it really has changes that host 2 lacks. */
@@ -155,7 +156,7 @@ class RaftStateIsNewestTest {
         cluster.host2.state = NO_LEADER;
         cluster.runSeconds(100);
         cluster.loseHosts(3, 4, 5);
-        cluster.assertWaitsAfter(SEVERAL_HOLDS, Reason.RECOVERY_DELEGATED);
+        cluster.assertWaitsAfter(SEVERAL_DELAYS, Reason.RECOVERY_DELEGATED);
         cluster.host2.assertPlan(Plan.Refuse.class, Reason.BETTER_CANDIDATE);
     }
 

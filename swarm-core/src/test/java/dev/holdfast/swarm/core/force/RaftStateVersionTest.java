@@ -4,12 +4,12 @@ import static dev.holdfast.swarm.core.cluster.SwarmState.DOCKER_DOWN;
 import static dev.holdfast.swarm.core.cluster.SwarmState.HAS_LEADER;
 import static dev.holdfast.swarm.core.cluster.SwarmState.INACTIVE;
 import static dev.holdfast.swarm.core.cluster.SwarmState.NO_LEADER;
-import static dev.holdfast.swarm.core.force.FakeCluster.HOLD;
+import static dev.holdfast.swarm.core.force.FakeCluster.RECOVERY_DELAY;
 import static dev.holdfast.swarm.core.force.FakeCluster.ROUND;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.core.cluster.NodeRole;
-import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.core.finding.ForceFindings;
 import dev.holdfast.swarm.core.peer.StateVersion;
@@ -31,7 +31,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * <p>In the {@link FakeCluster}, host 1 is VRRP MASTER, and the cluster's assertions let time pass and then check the
  * plan of host 1. {@code loseHosts} powers off the hosts with the given numbers and leaves the others without a leader.
  * Unless a test interferes, host 1 notices a lost quorum after one {@code ROUND} (1 s), and forces a new cluster when
- * the {@code HOLD} (30 s) has passed.
+ * the {@code RECOVERY_DELAY} (30 s) has passed.
  */
 class RaftStateVersionTest {
     /** The index that all hosts report at the start. */
@@ -45,14 +45,14 @@ class RaftStateVersionTest {
     /** How long Docker must report INACTIVE without interruption before the node counts as having left. */
     private static final Duration INACTIVE_DEBOUNCE = Duration.ofMinutes(1);
     /** A shorter time without a leader may be the election after a demotion. */
-    private static final Duration LONGEST_ELECTION = HOLD;
+    private static final Duration LONGEST_ELECTION = RECOVERY_DELAY;
     /** Long enough for the agent to notice a loss, but too short for it to force a new cluster by itself. */
-    private static final Duration SHORTER_THAN_HOLD = HOLD.minusSeconds(10);
+    private static final Duration SHORTER_THAN_DELAY = RECOVERY_DELAY.minusSeconds(10);
 
     @ClusterTest(managers = 5)
     void raisesEpochOnForceAndSpreadsItToRejoiningManagers(FakeCluster cluster) {
         cluster.loseHosts(3, 4, 5);
-        cluster.host1.assertForcesWithin(HOLD.plusSeconds(5));
+        cluster.host1.assertForcesWithin(RECOVERY_DELAY.plusSeconds(5));
         assertThat(cluster.host1.version().epoch()).isOne();
         assertThat(cluster.host2.version().epoch()).isZero();
 
@@ -64,7 +64,7 @@ class RaftStateVersionTest {
     @ClusterTest(managers = 5)
     void ignoresEpochFromAgentThatIsNotAtLeadersAddress(FakeCluster cluster) {
         cluster.loseHosts(3, 4, 5);
-        cluster.host1.assertForcesWithin(HOLD.plusSeconds(5));
+        cluster.host1.assertForcesWithin(RECOVERY_DELAY.plusSeconds(5));
 
         // The node list has the leader at 10.0.0.1, but its agent now reports another address.
         cluster.host1.address = "10.0.0.99";
@@ -112,7 +112,7 @@ class RaftStateVersionTest {
         cluster.host1.restartAgent();
         cluster.host1.indexOnDisk = 600;
         cluster.loseHosts(2);
-        cluster.assertRefusesAfter(HOLD.multipliedBy(2), Reason.RAFT_STATE_FROM_BACKUP);
+        cluster.assertRefusesAfter(RECOVERY_DELAY.multipliedBy(2), Reason.RAFT_STATE_FROM_BACKUP);
 
         cluster.host1.requestHealNow();
         cluster.host1.assertForcesWithin(ROUND);
@@ -127,14 +127,14 @@ class RaftStateVersionTest {
         cluster.host1.indexOnDisk = 300;
         cluster.letAgentsObserve();
         cluster.loseHosts(2);
-        cluster.host1.assertForcesWithin(HOLD.plus(ROUND));
+        cluster.host1.assertForcesWithin(RECOVERY_DELAY.plus(ROUND));
     }
 
     /** The quorum is really lost and host 1 is not isolated, so this manual forced recovery raises the epoch. */
     @ClusterTest(managers = 3)
     void reportsManualForceOnAllHostsForOneDay(FakeCluster cluster) {
         cluster.loseHosts(2, 3);
-        cluster.run(SHORTER_THAN_HOLD);
+        cluster.run(SHORTER_THAN_DELAY);
         cluster.host1.becomeOnlyManager();
         cluster.letAgentsObserve();
         assertReportsManualForce(cluster.host1, /* epoch= */ 1);
@@ -155,7 +155,7 @@ class RaftStateVersionTest {
     @ClusterTest(managers = 2)
     void detectsManualForceEvenIfOthersAreDemotedAtOnce(FakeCluster cluster) {
         // The observe policy keeps the agent from forcing a new cluster first.
-        cluster.host1.setHealMode(HealMode.OBSERVE);
+        cluster.host1.setPolicy(RecoveryPolicy.OBSERVE);
         cluster.loseHosts(2);
         cluster.run(LONGEST_ELECTION.plusSeconds(10));
         cluster.host1.becomeOnlyManager();
@@ -179,7 +179,7 @@ class RaftStateVersionTest {
     @ClusterTest(managers = 3)
     void keepsEpochAfterManualForceWhileOthersHaveQuorum(FakeCluster cluster) {
         cluster.host1.state = NO_LEADER;
-        cluster.run(SHORTER_THAN_HOLD);
+        cluster.run(SHORTER_THAN_DELAY);
         cluster.host1.becomeOnlyManager();
         cluster.letAgentsObserve();
         assertReportsManualForce(cluster.host1, /* epoch= */ 0);
@@ -193,7 +193,7 @@ class RaftStateVersionTest {
     void keepsEpochAfterManualForceOnIsolatedHost(FakeCluster cluster) {
         cluster.loseHosts(2, 3);
         cluster.host1.setGatewayOutcome(Witness.Outcome.SILENT);
-        cluster.run(SHORTER_THAN_HOLD);
+        cluster.run(SHORTER_THAN_DELAY);
         cluster.host1.becomeOnlyManager();
         cluster.letAgentsObserve();
         assertReportsManualForce(cluster.host1, /* epoch= */ 0);
@@ -205,7 +205,7 @@ class RaftStateVersionTest {
         cluster.host1.indexInApi = INDEX_SEEN_BY_AGENT;
         cluster.letAgentsObserve();
         cluster.loseHosts(2);
-        cluster.run(SHORTER_THAN_HOLD);
+        cluster.run(SHORTER_THAN_DELAY);
         long indexOfBackup = 100;
         cluster.host1.indexInApi = indexOfBackup;
         cluster.host1.becomeOnlyManager();
@@ -238,7 +238,7 @@ class RaftStateVersionTest {
         cluster.letAgentsObserve();
         cluster.loseHosts(2);
         cluster.host1.indexOnDisk = lastIndex;
-        cluster.run(HOLD.multipliedBy(2));
+        cluster.run(RECOVERY_DELAY.multipliedBy(2));
         assertThat(cluster.hostsThatForced()).hasSize(forces);
     }
 

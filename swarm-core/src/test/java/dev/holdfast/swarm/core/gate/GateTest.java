@@ -16,7 +16,7 @@ import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.config.HealConfig.RejoinMode;
-import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.gate.Gate.Check;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.plan.Action;
@@ -308,7 +308,7 @@ class GateTest {
                         Check.POLICY,
                         proposing(REMOVE),
                         "would-remove overlay-partitioned",
-                        builder -> builder.withHealMode(HealMode.OBSERVE)),
+                        builder -> builder.withPolicy(RecoveryPolicy.OBSERVE)),
                 new Row(
                         "refuses when a peer withholds consent",
                         Check.CONSENT,
@@ -346,9 +346,9 @@ class GateTest {
             GUARDED,         MANUAL,  would-remove
             GUARDED,         GUARDED, remove
             """)
-    void enforcesPolicyThatProposalRequires(RequiredPolicy required, HealMode policy, String expected) {
+    void enforcesPolicyThatProposalRequires(RequiredPolicy required, RecoveryPolicy policy, String expected) {
         Plan.Act proposal = new Plan.Act(REMOVE.operation(), REMOVE.reason(), required);
-        World world = healthy().withHealMode(policy).world();
+        World world = healthy().withPolicy(policy).world();
 
         assertThat(Gate.ALL.decide(proposing(proposal), world).kind()).isEqualTo(expected);
     }

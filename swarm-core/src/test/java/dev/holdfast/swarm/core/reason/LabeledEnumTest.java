@@ -10,6 +10,6 @@ class LabeledEnumTest {
     @Test
     void convertsConstantNameToKebabCase() {
         assertThat(Reason.WITNESS_UNREACHABLE.label()).isEqualTo("witness-unreachable");
-        assertThat(Reason.HOLD.label()).isEqualTo("hold");
+        assertThat(Reason.RECOVERY_DELAY.label()).isEqualTo("recovery-delay");
     }
 }

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.holdfast.swarm.core.WorldBuilder;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.SwarmState;
-import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.world.Query;
@@ -34,14 +34,14 @@ class KernelRulesTest {
             # case,                     link name,       seconds until it is recreated, policy, removal attempts
             leaked link,                vx-001001-k3x9a, 100, GUARDED, 1
             short-lived link,           vx-001001-k3x9a,   8, GUARDED, 0
-            observe mode,               vx-001001-k3x9a, 100, OBSERVE, 0
+            observe policy,               vx-001001-k3x9a, 100, OBSERVE, 0
             not a link of Docker,       vx-office,       100, GUARDED, 0
             """)
     void removesOnlyDockerLinksThatStayDown(
-            String description, String name, int lifetime, HealMode mode, int attempts) {
+            String description, String name, int lifetime, RecoveryPolicy policy, int attempts) {
         // The stubbed link never disappears, so the removal fails. The test ends just before the retry.
         host.actionResult = Result.FAILURE;
-        host.builder.withHealMode(mode);
+        host.builder.withPolicy(policy);
         for (int second = 0; second < LEAKED_AFTER_SECONDS + REMOVAL_BACKOFF_SECONDS - 1; second++) {
             // A recreated link has a new interface index.
             int linkIndex = second / lifetime;
@@ -59,15 +59,20 @@ class KernelRulesTest {
             manager is back,             true,  true,  GUARDED,    2,  1
             connection works,            false, true,  GUARDED,  100,  0
             manager is still away,       true,  false, GUARDED,  100,  0
-            observe mode,                true,  true,  OBSERVE,  100,  0
+            observe policy,                true,  true,  OBSERVE,  100,  0
             one reset per 30 seconds,    true,  true,  GUARDED,   60,  2
             at most 20 resets per hour,  true,  true,  GUARDED, 3600, 20
             next hour allows more,       true,  true,  GUARDED, 3610, 21
             """)
     void resetsStalledConnectionToReachableManagerWithinRateLimit(
-            String description, boolean stalled, boolean acceptsConnections, HealMode mode, int seconds, int resets) {
+            String description,
+            boolean stalled,
+            boolean acceptsConnections,
+            RecoveryPolicy policy,
+            int seconds,
+            int resets) {
         host.builder
-                .withHealMode(mode)
+                .withPolicy(policy)
                 .withDocker(SwarmState.ELECTING)
                 .stub(new Query.FindStalledConnections(), stalled ? Set.of(M2_ENDPOINT) : Set.of())
                 .stub(new Query.ProbeTcpPort(M2_ENDPOINT), acceptsConnections);

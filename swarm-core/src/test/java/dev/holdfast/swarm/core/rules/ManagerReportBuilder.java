@@ -2,7 +2,7 @@ package dev.holdfast.swarm.core.rules;
 
 import dev.holdfast.swarm.core.WorldBuilder;
 import dev.holdfast.swarm.core.cluster.SwarmState;
-import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.peer.AddressReport;
 import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.peer.ForceReport;
@@ -75,7 +75,7 @@ final class ManagerReportBuilder {
                 new StateVersion(epoch, RAFT_INDEX),
                 lastLogIndex);
         AgentReport.Healing healing = new AgentReport.Healing(
-                HealMode.GUARDED,
+                RecoveryPolicy.GUARDED,
                 /* intent= */ Optional.empty(),
                 /* blocker= */ Optional.empty(),
                 /* foreignForce= */ Optional.empty(),

@@ -17,7 +17,7 @@ import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.TaskState;
-import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.finding.Findings;
@@ -297,12 +297,12 @@ class NodeReturnTest {
     }
 
     @Test
-    void leavesTheDrainForAnOutdatedTaskToTheOperatorInObserveMode() {
+    void leavesTheDrainForAnOutdatedTaskToTheOperatorUnderObservePolicy() {
         host.tasks.set(1, oldTask().slot(0).build());
         deploy(database().replicas(ServiceBuilder.GLOBAL));
         updateDuringPause();
 
-        assertThat(host.switchToObserveMode().runSeconds(600).actionLog()).isEqualTo("pause host4");
+        assertThat(host.switchToObservePolicy().runSeconds(600).actionLog()).isEqualTo("pause host4");
         assertThat(findings(FindingCode.REPAIR_BLOCKED)).hasSize(1);
         assertThat(host.builder.plan(Rules.HOLD).explanation())
                 .isEqualTo(
@@ -348,8 +348,8 @@ class NodeReturnTest {
     }
 
     @Test
-    void activatesANodeInObserveModeWhileAnotherWouldBePaused() {
-        host.switchToObserveMode()
+    void activatesANodeUnderObservePolicyWhileAnotherWouldBePaused() {
+        host.switchToObservePolicy()
                 .putNode(new NodeBuilder(5).drainedByHoldfast().build());
 
         assertThat(markDown().runSeconds(5).actionLog()).isEqualTo("activate host5");
@@ -402,8 +402,8 @@ class NodeReturnTest {
     }
 
     @Test
-    void doesNotAskForADrainInObserveMode() {
-        host.switchToObserveMode().builder.withDocker(SwarmState.WORKER);
+    void doesNotAskForADrainUnderObservePolicy() {
+        host.switchToObservePolicy().builder.withDocker(SwarmState.WORKER);
         host.gossipPeers = Set.of("10.0.0.2", "10.0.0.3");
 
         assertThat(AgentReportFactory.create("a1", host.runSeconds(60).builder.world())
@@ -493,8 +493,8 @@ class NodeReturnTest {
     }
 
     @Test
-    void onlyWarnsInObserveMode() {
-        host.switchToObserveMode();
+    void onlyWarnsUnderObservePolicy() {
+        host.switchToObservePolicy();
 
         assertThat(markDown().runSeconds(30).actionLog()).isEmpty();
         assertThat(findings(FindingCode.NODE_RETURN_UNPROTECTED))
@@ -590,7 +590,7 @@ class NodeReturnTest {
 
     @ParameterizedTest
     @CsvSource({"GUARDED, true, drain host4", "MANUAL, true, drain host4", "OBSERVE, true, ''", "GUARDED, false, ''"})
-    void drainsWorkerThatAsksForItIfARestartCanHelp(HealMode policy, boolean gossipPortOpen, String actions) {
+    void drainsWorkerThatAsksForItIfARestartCanHelp(RecoveryPolicy policy, boolean gossipPortOpen, String actions) {
         host.reachableNodes = gossipPortOpen ? Set.of("m2", "m3", "m4") : Set.of("m2", "m3");
         AgentReport worker = WorldBuilder.report(4, SwarmState.WORKER);
         host.putNode(new NodeBuilder(4).build());
@@ -626,7 +626,7 @@ class NodeReturnTest {
     private RecoveryFixture asksForDrain(AgentReport agent, AgentReport.Containers containers) {
         host.reachableNodes = Set.of("m2", "m3", "m4");
         var asks = new AgentReport.Healing(
-                HealMode.GUARDED,
+                RecoveryPolicy.GUARDED,
                 Optional.empty(),
                 Optional.empty(),
                 Optional.empty(),
@@ -794,7 +794,7 @@ class NodeReturnTest {
     @CsvSource({"false, start-service db", "true, ''"})
     void restartsServiceWhoseDnsNameIsLostOrRecommendsTheFix(boolean observe, String actions) {
         if (observe) {
-            host.switchToObserveMode();
+            host.switchToObservePolicy();
         }
         host.builder.stub(
                 new Query.CheckStandaloneContainers(),

@@ -15,7 +15,7 @@ import dev.holdfast.swarm.core.cluster.ProbeOutcome;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
-import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
@@ -59,7 +59,7 @@ class PartitionTest {
 
     private final Set<Witness> reachableWitnesses = new HashSet<>(Set.of(GATEWAY, SWITCH));
     private List<Witness> witnesses = List.of(GATEWAY);
-    private HealMode mode = HealMode.GUARDED;
+    private RecoveryPolicy policy = RecoveryPolicy.GUARDED;
     private boolean m2PortOpen = true;
     private boolean m2HostResponds;
     private boolean m2FollowsLeader = true;
@@ -104,7 +104,7 @@ class PartitionTest {
 
     /** Applies the current field values, and runs a reconciliation round after each second. */
     private void runSeconds(int seconds) {
-        builder.withWitnesses(witnesses).withHealMode(mode).withDocker(snapshot());
+        builder.withWitnesses(witnesses).withPolicy(policy).withDocker(snapshot());
         for (int i = 0; i < seconds; i++) {
             builder.advanceClock(Duration.ofSeconds(1)).runRound();
         }
@@ -231,8 +231,9 @@ class PartitionTest {
 
     @ParameterizedTest
     @CsvSource({"MANUAL, GUARDED, true", "MANUAL, MANUAL, false", "GUARDED, MANUAL, false", "GUARDED, OBSERVE, false"})
-    void detectsRivalByPolicyOfUnreachableManager(HealMode ownPolicy, HealMode policyOfM2, boolean expected) {
-        mode = ownPolicy;
+    void detectsRivalByPolicyOfUnreachableManager(
+            RecoveryPolicy ownPolicy, RecoveryPolicy policyOfM2, boolean expected) {
+        policy = ownPolicy;
         AgentReport usual = WorldBuilder.report(2, SwarmState.HAS_LEADER);
         AgentReport.Healing healing = new AgentReport.Healing(
                 policyOfM2,
@@ -254,17 +255,17 @@ class PartitionTest {
     /** Agents force a new cluster automatically only under the {@code GUARDED} policy. */
     @ParameterizedTest
     @EnumSource(names = "GUARDED", mode = EnumSource.Mode.EXCLUDE)
-    void detectsRivalOnlyInGuardedModeButKeepsItInAnyMode(HealMode otherMode) {
+    void detectsRivalOnlyUnderGuardedPolicyButKeepsItUnderAnyPolicy(RecoveryPolicy otherPolicy) {
         partitionNetwork();
-        mode = otherMode;
+        policy = otherPolicy;
         runSeconds(ONE_MINUTE);
         assertThat(hasRival()).isFalse();
 
-        mode = HealMode.GUARDED;
+        policy = RecoveryPolicy.GUARDED;
         runSeconds(ONE_MINUTE);
         assertThat(hasRival()).isTrue();
 
-        mode = otherMode;
+        policy = otherPolicy;
         runSeconds(ONE_MINUTE);
         assertThat(hasRival()).isTrue();
     }

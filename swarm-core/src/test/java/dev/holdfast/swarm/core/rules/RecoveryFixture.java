@@ -24,7 +24,7 @@ import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.config.HealConfig;
-import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.core.gate.Round;
 import dev.holdfast.swarm.core.plan.Action;
@@ -112,7 +112,7 @@ final class RecoveryFixture {
     RecoveryFixture(List<String> restartCommand) {
         Duration anyDuration = Duration.ofSeconds(30);
         builder = new WorldBuilder(new HealConfig(
-                HealMode.GUARDED,
+                RecoveryPolicy.GUARDED,
                 anyDuration,
                 List.of(),
                 anyDuration,
@@ -300,8 +300,8 @@ final class RecoveryFixture {
         return withReachableManagers(3).runSeconds(120);
     }
 
-    RecoveryFixture switchToObserveMode() {
-        builder.withHealMode(HealMode.OBSERVE);
+    RecoveryFixture switchToObservePolicy() {
+        builder.withPolicy(RecoveryPolicy.OBSERVE);
         return this;
     }
 

@@ -19,7 +19,7 @@ import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.cluster.TaskState;
-import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.finding.Findings;
@@ -128,9 +128,9 @@ class RecoveryTest {
     }
 
     @Test
-    void finishesInObserveMode() {
+    void finishesUnderObservePolicy() {
         assertThat(host.force()
-                        .switchToObserveMode()
+                        .switchToObservePolicy()
                         .runSeconds(FULL_RECOVERY_SECONDS)
                         .actionLog())
                 .isEqualTo(FULL_RECOVERY);
@@ -399,9 +399,9 @@ class RecoveryTest {
     }
 
     @Test
-    void startsNoContainerAfterABootInObserveMode() {
+    void startsNoContainerAfterABootUnderObservePolicy() {
         bootWithoutLeader();
-        assertThat(host.switchToObserveMode()
+        assertThat(host.switchToObservePolicy()
                         .withReachableManagers(3)
                         .runSeconds(10)
                         .actionLog())
@@ -587,7 +587,7 @@ class RecoveryTest {
         var noTasks = new AgentReport.Containers(
                 Optional.of(Set.of()), /* dataLocations= */ Optional.empty(), Set.of(), /* unreadyTasks= */ Set.of());
         var healing = new AgentReport.Healing(
-                HealMode.GUARDED,
+                RecoveryPolicy.GUARDED,
                 /* intent= */ Optional.empty(),
                 /* blocker= */ Optional.empty(),
                 /* foreignForce= */ Optional.empty(),

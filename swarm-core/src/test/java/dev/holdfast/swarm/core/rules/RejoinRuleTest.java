@@ -19,7 +19,7 @@ import dev.holdfast.swarm.core.cluster.OwnNode;
 import dev.holdfast.swarm.core.cluster.SwarmInventory;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.HealConfig.RejoinMode;
-import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.finding.Findings;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerReply.NodeStatus;
@@ -533,9 +533,9 @@ class RejoinRuleTest {
     }
 
     @Test
-    void doesNotRequestReadmissionInObserveMode() {
+    void doesNotRequestReadmissionUnderObservePolicy() {
         givenNode(SwarmState.WORKER, Kind.MANAGER_NOT_IN_RAFT);
-        builder.withHealMode(HealMode.OBSERVE);
+        builder.withPolicy(RecoveryPolicy.OBSERVE);
         assertThat(decideAfterSeconds(WELL_PAST_GRACE)).isEqualTo(Decision.ONLY_REPORT_LEAVE);
         assertThat(readmissionRequests).isEmpty();
     }
@@ -578,11 +578,11 @@ class RejoinRuleTest {
     }
 
     @Test
-    void doesNotJoinAfterObserveModeCanceledLeave() {
+    void doesNotJoinAfterObservePolicyCanceledLeave() {
         givenNode(SwarmState.WORKER, Kind.MANAGER_NOT_IN_RAFT);
         builder.runSeconds(GRACE_SECONDS).stub(new Query.GetPeerReport("a2"), Optional.empty());
         execute(Decision.LEAVE_OUTSIDE_RAFT, Result.RUNNING);
-        builder.withHealMode(HealMode.OBSERVE);
+        builder.withPolicy(RecoveryPolicy.OBSERVE);
         assertThat(decideAfterSeconds(0)).isEqualTo(Decision.ONLY_REPORT_LEAVE);
 
         // The leave is canceled, so if the node is in no Swarm afterwards, an operator has taken it out.
@@ -597,7 +597,7 @@ class RejoinRuleTest {
 
     @ParameterizedTest
     @EnumSource(names = {"SUCCESS", "FAILURE", "UNKNOWN"})
-    void finishesInObserveModeDespiteCrashAfterEachStep(Result result) {
+    void finishesUnderObservePolicyDespiteCrashAfterEachStep(Result result) {
         NodeAddresses addresses = new NodeAddresses(
                 /* listen= */ Optional.empty(),
                 /* advertise= */ Optional.empty(),
@@ -608,7 +608,7 @@ class RejoinRuleTest {
                 new Query.GetNodeSetup(),
                 new ApiReply.Ok<>(new NodeSetup(addresses, List.of(deletedContainer, proxyContainer))));
         leaveSwarm(result);
-        builder.withHealMode(HealMode.OBSERVE).restartAgent();
+        builder.withPolicy(RecoveryPolicy.OBSERVE).restartAgent();
         assertThat(executeJoin(result).addresses().dataPath()).hasValue("10.9.0.1");
         setDockerState(SwarmState.ELECTING, "m9");
         assertThat(decideAfterSeconds(WELL_PAST_GRACE)).isEqualTo(Decision.WAIT_FOR_DOCKER);

@@ -18,7 +18,7 @@ import dev.holdfast.swarm.core.cluster.NodeState;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.HealConfig.RejoinMode;
-import dev.holdfast.swarm.core.config.HealMode;
+import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.gate.RejoinAdmission;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
@@ -136,25 +136,26 @@ class RemoveOldNodeRuleTest {
         assertThat(requestReadmission("m3")).isEqualTo(JOIN_AS_WORKER);
     }
 
-    static Stream<Arguments> modes() {
+    static Stream<Arguments> policies() {
         return Stream.of(
-                argumentSet("agent may act", RejoinMode.AUTO, HealMode.GUARDED, RETRY_SOON, "demote m3 rejoining"),
+                argumentSet(
+                        "agent may act", RejoinMode.AUTO, RecoveryPolicy.GUARDED, RETRY_SOON, "demote m3 rejoining"),
                 argumentSet(
                         "agent only observes",
                         RejoinMode.AUTO,
-                        HealMode.OBSERVE,
+                        RecoveryPolicy.OBSERVE,
                         QUORUM_AT_RISK,
                         "would-demote m3 rejoining"),
-                argumentSet("rejoining is off", RejoinMode.OFF, HealMode.GUARDED, QUORUM_AT_RISK, NO_ACTION));
+                argumentSet("rejoining is off", RejoinMode.OFF, RecoveryPolicy.GUARDED, QUORUM_AT_RISK, NO_ACTION));
     }
 
     /** With m3 still in Raft, a new manager that fails after its join would leave only two of four votes. */
     @ParameterizedTest
-    @MethodSource("modes")
+    @MethodSource("policies")
     void requiresDemotionBeforeReadmittingOneOfThreeManagers(
-            RejoinMode rejoin, HealMode mode, String expectedReply, String expectedPlan) {
+            RejoinMode rejoin, RecoveryPolicy policy, String expectedReply, String expectedPlan) {
         observeNodes(leader(1), manager(2), unreachable(3));
-        builder.withRejoinMode(rejoin).withHealMode(mode);
+        builder.withRejoinMode(rejoin).withPolicy(policy);
         assertThat(requestReadmission("m3")).isEqualTo(expectedReply);
         assertThat(plan()).isEqualTo(expectedPlan);
 

@@ -3,7 +3,7 @@ package dev.holdfast.swarm.core.force;
 import static dev.holdfast.swarm.core.cluster.SwarmState.ELECTING;
 import static dev.holdfast.swarm.core.cluster.SwarmState.HAS_LEADER;
 import static dev.holdfast.swarm.core.cluster.SwarmState.NO_LEADER;
-import static dev.holdfast.swarm.core.force.FakeCluster.HOLD;
+import static dev.holdfast.swarm.core.force.FakeCluster.RECOVERY_DELAY;
 import static dev.holdfast.swarm.core.force.FakeCluster.ROUND;
 import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
@@ -19,23 +19,23 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * Tests when the hold starts and restarts. The hold is the time for which the quorum must be lost without interruption
- * before a forced recovery. After a loss, a real Docker daemon passes through the states HAS_LEADER, ELECTING and
- * NO_LEADER.
+ * Tests when the recovery delay starts and restarts. The recovery delay is the time for which the quorum must be lost
+ * without interruption before a forced recovery. After a loss, a real Docker daemon passes through the states
+ * HAS_LEADER, ELECTING and NO_LEADER.
  *
  * <p>In the {@link FakeCluster}, host 1 is VRRP MASTER, and the cluster's assertions let time pass and then check the
  * plan of host 1. {@code loseHosts} powers off the hosts with the given numbers and leaves the others without a leader.
  * Unless a test interferes, host 1 notices a lost quorum after one {@code ROUND} (1 s), and forces a new cluster when
- * the {@code HOLD} (30 s) has passed.
+ * the {@code RECOVERY_DELAY} (30 s) has passed.
  */
-class ForceHoldTest {
+class RecoveryDelayTest {
     /** The longest time from the loss of the quorum until Docker reports "no leader". */
     private static final Duration DOCKER_DETECTION_TIME = ofSeconds(32);
 
     @ClusterTest(managers = 2)
-    void forcesExactlyWhenHoldElapses(FakeCluster cluster) {
+    void forcesExactlyWhenDelayElapses(FakeCluster cluster) {
         cluster.loseHosts(2);
-        cluster.assertWaitsAfter(HOLD, Reason.HOLD);
+        cluster.assertWaitsAfter(RECOVERY_DELAY, Reason.RECOVERY_DELAY);
         assertThat(((Plan.Wait) cluster.host1.plan).until())
                 .isEqualTo(cluster.host1.world().now().plus(ROUND));
         cluster.host1.assertForcesWithin(ROUND);
@@ -45,9 +45,12 @@ class ForceHoldTest {
         assertThat(cluster.host1.forces.getFirst().lostNodes()).containsExactly("m2");
     }
 
-    /** The probes of the lost managers fail long before Docker reports the loss, and the hold counts from then. */
+    /**
+     * The probes of the lost managers fail long before Docker reports the loss, and the recovery delay counts from
+     * then.
+     */
     @ClusterTest(managers = 3)
-    void countsHoldBeforeDockerNoticesLoss(FakeCluster cluster) {
+    void countsDelayBeforeDockerNoticesLoss(FakeCluster cluster) {
         cluster.loseHosts(2, 3);
         cluster.host1.state = HAS_LEADER;
         Duration timeSinceLoss = ofSeconds(12);
@@ -66,7 +69,7 @@ class ForceHoldTest {
     }
 
     @ClusterTest(managers = 3)
-    void doesNotShortenHoldIfAgentsDiedLongBeforeManagers(FakeCluster cluster) {
+    void doesNotShortenDelayIfAgentsDiedLongBeforeManagers(FakeCluster cluster) {
         cluster.host2.agentRunning = false;
         cluster.host(3).agentRunning = false;
         cluster.runSeconds(10);
@@ -76,50 +79,50 @@ class ForceHoldTest {
 
         cluster.runSeconds(100);
         cluster.loseHosts(2, 3);
-        cluster.assertWaitsAfter(HOLD, Reason.HOLD);
+        cluster.assertWaitsAfter(RECOVERY_DELAY, Reason.RECOVERY_DELAY);
     }
 
-    /** Failed probes count toward the hold only once every survivor reports "no leader". */
+    /** Failed probes count toward the recovery delay only once every survivor reports "no leader". */
     @ClusterTest(managers = 5)
-    void doesNotShortenHoldUntilOtherSurvivorNoticesLoss(FakeCluster cluster) {
+    void doesNotShortenDelayUntilOtherSurvivorNoticesLoss(FakeCluster cluster) {
         cluster.loseHosts(3, 4, 5);
         cluster.host1.state = ELECTING;
         cluster.host2.state = ELECTING;
         cluster.run(DOCKER_DETECTION_TIME);
         cluster.host1.state = NO_LEADER;
-        cluster.assertWaitsAfter(ofSeconds(10), Reason.HOLD);
+        cluster.assertWaitsAfter(ofSeconds(10), Reason.RECOVERY_DELAY);
 
         cluster.host2.state = NO_LEADER;
         cluster.host1.assertForcesWithin(ofSeconds(2));
     }
 
     @ClusterTest(managers = 2)
-    void restartsHoldOnBecomingMaster(FakeCluster cluster) {
+    void restartsDelayOnBecomingMaster(FakeCluster cluster) {
         cluster.loseHosts(2);
-        cluster.run(HOLD.minusSeconds(5));
+        cluster.run(RECOVERY_DELAY.minusSeconds(5));
         cluster.host1.setMaster(false);
         cluster.assertIdleAfter(ofSeconds(60), Reason.NOT_MASTER);
 
         cluster.host1.setMaster(true);
-        cluster.assertWaitsAfter(HOLD.minus(ROUND), Reason.HOLD);
+        cluster.assertWaitsAfter(RECOVERY_DELAY.minus(ROUND), Reason.RECOVERY_DELAY);
         cluster.host1.assertForcesWithin(ROUND);
     }
 
     @ClusterTest(managers = 2)
-    void countsHoldOnlyUpToLatestPoll(FakeCluster cluster) {
+    void countsDelayOnlyUpToLatestPoll(FakeCluster cluster) {
         cluster.loseHosts(2);
-        cluster.run(HOLD.minusSeconds(5));
-        // The clock passes the end of the hold, but Docker is not polled again.
+        cluster.run(RECOVERY_DELAY.minusSeconds(5));
+        // The clock passes the end of the recovery delay, but Docker is not polled again.
         cluster.host1.builder.advanceClock(ofSeconds(10));
         assertThat(ForceConditions.decide(ForceConditions.ALL, cluster.host1.world())
                         .reason())
-                .isEqualTo(Reason.HOLD);
+                .isEqualTo(Reason.RECOVERY_DELAY);
     }
 
     @ClusterTest(managers = 2)
     void forcesOnlyOnExplicitNoLeaderResponse(FakeCluster cluster) {
         cluster.loseHosts(2);
-        cluster.run(HOLD.minusSeconds(2));
+        cluster.run(RECOVERY_DELAY.minusSeconds(2));
         cluster.host1.state = ELECTING;
         cluster.assertRefusesAfter(ofSeconds(2), Reason.ELECTION_RUNNING);
 
@@ -128,19 +131,22 @@ class ForceHoldTest {
     }
 
     @ClusterTest(managers = 2)
-    void restartsHoldAfterGapInPolling(FakeCluster cluster) {
+    void restartsDelayAfterGapInPolling(FakeCluster cluster) {
         cluster.loseHosts(2);
-        cluster.run(HOLD.minusSeconds(2));
+        cluster.run(RECOVERY_DELAY.minusSeconds(2));
         cluster.host1.builder.advanceClock(ofMinutes(5));
-        cluster.assertWaitsAfter(HOLD, Reason.HOLD);
+        cluster.assertWaitsAfter(RECOVERY_DELAY, Reason.RECOVERY_DELAY);
         cluster.host1.assertForcesWithin(ROUND);
     }
 
-    /** The gateway is the witness that this host is not isolated. Only an outage of 5 s or more restarts the hold. */
+    /**
+     * The gateway is the witness that this host is not isolated. Only an outage of 5 s or more restarts the recovery
+     * delay.
+     */
     @ClusterTest(managers = 2)
-    void doesNotRestartHoldAfterBriefWitnessOutage(FakeCluster cluster) {
+    void doesNotRestartDelayAfterBriefWitnessOutage(FakeCluster cluster) {
         cluster.loseHosts(2);
-        cluster.run(HOLD.minusSeconds(10));
+        cluster.run(RECOVERY_DELAY.minusSeconds(10));
         cluster.host1.setGatewayOutcome(Witness.Outcome.SILENT);
         cluster.runSeconds(2);
         cluster.host1.setGatewayOutcome(Witness.Outcome.ANSWERED);

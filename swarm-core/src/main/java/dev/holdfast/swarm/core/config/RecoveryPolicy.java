@@ -9,7 +9,7 @@ import java.util.Optional;
  * proposed action states the {@code RequiredPolicy} that it needs. The {@link dev.holdfast.swarm.core.gate.Gate}, which
  * runs the safety checks before every action, blocks the action if this setting does not meet that requirement.
  */
-public enum HealMode implements LabeledEnum {
+public enum RecoveryPolicy implements LabeledEnum {
     /** Starts no repair, and only reports what {@link #GUARDED} would have done. */
     OBSERVE,
     /** Makes all protective repairs, but forces a new cluster only when an operator runs {@code holdfast heal now}. */

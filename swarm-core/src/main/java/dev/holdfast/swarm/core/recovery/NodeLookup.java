@@ -15,12 +15,12 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /** Looks up what a manager knows about a node from the Swarm, from the node's agent and from probes. */
-final class NodeFacts {
+final class NodeLookup {
 
     /** The result of a probe is valid for this long. Probes are repeated every second. */
     private static final Duration PROBE_MAX_AGE = Duration.ofSeconds(3);
 
-    private NodeFacts() {}
+    private NodeLookup() {}
 
     /** Returns when the node's state or availability last changed. Most deadlines count from this time. */
     static Timestamp unchangedSince(SwarmNode node, World world) {

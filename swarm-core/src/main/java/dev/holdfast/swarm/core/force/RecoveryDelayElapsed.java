@@ -19,20 +19,21 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Debounces the loss of the quorum: a forced recovery may start only after the loss has lasted for the hold time
+ * Debounces the loss of the quorum: a forced recovery may start only after the loss has lasted for the recovery delay
  * ({@code swarm.heal.hold}).
  *
  * <p>Docker needs up to half a minute to report "no leader", whereas probes (TCP connections to the other managers'
- * Raft ports) fail within seconds. So the start of the hold is computed from both sources, and the earlier one counts.
+ * Raft ports) fail within seconds. So the start of the recovery delay is computed from both sources, and the earlier
+ * one counts.
  *
- * <p>The hold restarts after a forced recovery. It also restarts when this host becomes responsible for the recovery,
- * as VRRP MASTER or at a MASTER's request, because that indicates another change in the network. The exception is a
- * failover right after the loss, which the loss of the old MASTER explains by itself. Such a failover does not restart
- * the hold that is derived from the probes.
+ * <p>The recovery delay restarts after a forced recovery. It also restarts when this host becomes responsible for the
+ * recovery, as VRRP MASTER or at a MASTER's request, because that indicates another change in the network. The
+ * exception is a failover right after the loss, which the loss of the old MASTER explains by itself. Such a failover
+ * does not restart the recovery delay that is derived from the probes.
  *
  * <p>Time counts only up to the latest poll of Docker, since a leader may have returned after it.
  */
-final class HoldElapsed implements OverridableCondition {
+final class RecoveryDelayElapsed implements OverridableCondition {
     /** Longest time from the loss of a host until the VIP has moved and the probes have started. */
     private static final Duration DETECTION_DELAY = Duration.ofSeconds(8);
     /** Longest time for which a leader keeps responding after it has lost its quorum. */
@@ -40,39 +41,41 @@ final class HoldElapsed implements OverridableCondition {
 
     @Override
     public String description() {
-        return "The other managers have been unreachable for the entire hold time.";
+        return "The other managers have been unreachable for the entire recovery delay.";
     }
 
     @Override
     public Optional<Plan> findObjection(World world) {
-        return world.docker().lastPoll().flatMap(poll -> waitForHold(poll, world));
+        return world.docker().lastPoll().flatMap(poll -> waitForDelay(poll, world));
     }
 
-    private static Optional<Plan> waitForHold(Timed<DockerState.PollResult> poll, World world) {
-        Timestamp start = holdStart(poll, world);
-        Duration hold = world.config().heal().hold();
-        boolean holdElapsed = start.hasReachedAge(hold, poll.receivedAt());
-        if (holdElapsed) {
+    private static Optional<Plan> waitForDelay(Timed<DockerState.PollResult> poll, World world) {
+        Timestamp start = delayStart(poll, world);
+        Duration delay = world.config().heal().recoveryDelay();
+        boolean delayElapsed = start.hasReachedAge(delay, poll.receivedAt());
+        if (delayElapsed) {
             return Optional.empty();
         }
         long elapsedSeconds = Math.max(0, poll.receivedAt().since(start).toSeconds());
-        String detail = elapsedSeconds + " of " + hold.toSeconds() + " s";
-        return Optional.of(new Plan.Wait(Reason.HOLD, detail, start.plus(hold)));
+        String detail = elapsedSeconds + " of " + delay.toSeconds() + " s";
+        return Optional.of(new Plan.Wait(Reason.RECOVERY_DELAY, detail, start.plus(delay)));
     }
 
-    /** Returns when the hold began: when Docker or the probes first showed the loss, whichever was earlier. */
-    private static Timestamp holdStart(Timed<DockerState.PollResult> poll, World world) {
-        Timestamp startByDocker = holdStartByDocker(poll, world);
+    /**
+     * Returns when the recovery delay began: when Docker or the probes first showed the loss, whichever was earlier.
+     */
+    private static Timestamp delayStart(Timed<DockerState.PollResult> poll, World world) {
+        Timestamp startByDocker = delayStartByDocker(poll, world);
         Timestamp start =
-                Timestamp.earlier(startByDocker, holdStartByProbes(world).orElse(startByDocker));
-        // A forced recovery restarts the hold, because even a failed forced recovery changes the node.
+                Timestamp.earlier(startByDocker, delayStartByProbes(world).orElse(startByDocker));
+        // A forced recovery restarts the recovery delay, because even a failed forced recovery changes the node.
         Optional<Timestamp> lastForce =
                 world.history().lastExecuted(Action.FORCE).map(ActionHistory.Entry::endedAt);
         return Timestamp.later(start, lastForce.orElse(start));
     }
 
     /** Returns when Docker lost its leader, or when this host became responsible for the recovery if that was later. */
-    private static Timestamp holdStartByDocker(Timed<DockerState.PollResult> poll, World world) {
+    private static Timestamp delayStartByDocker(Timed<DockerState.PollResult> poll, World world) {
         Timestamp lastPossibleLeader = world.transientState().leaderWait().since();
         Timestamp leaderlessSince = Timestamp.later(poll.unchangedSince(), lastPossibleLeader);
         return Timestamp.later(
@@ -80,11 +83,11 @@ final class HoldElapsed implements OverridableCondition {
     }
 
     /**
-     * Returns the start of the hold according to the probes of the managers' Raft ports, which detect a loss sooner
-     * than Docker does. Returns empty until the agents of all managers that are still reachable report that they have
-     * no leader, because one of them may have a newer Raft state.
+     * Returns the start of the recovery delay according to the probes of the managers' Raft ports, which detect a loss
+     * sooner than Docker does. Returns empty until the agents of all managers that are still reachable report that they
+     * have no leader, because one of them may have a newer Raft state.
      */
-    private static Optional<Timestamp> holdStartByProbes(World world) {
+    private static Optional<Timestamp> delayStartByProbes(World world) {
         List<Manager> otherManagers = world.membership().others();
         List<Timestamp> lossTimes = new ArrayList<>();
         for (Manager manager : otherManagers) {
@@ -106,8 +109,8 @@ final class HoldElapsed implements OverridableCondition {
 
     /** Returns when this host became responsible if that was well after the loss, or else the time of the loss. */
     private static Timestamp restartOnLateTakeover(Timestamp quorumLostAt, boolean onlySurvivor, World world) {
-        // If no other manager is left, only becoming MASTER restarts the hold. A MASTER's request to recover the Swarm
-        // does not, because that MASTER has no other manager to choose.
+        // If no other manager is left, only becoming MASTER restarts the recovery delay. A MASTER's request to recover
+        // the Swarm does not, because that MASTER has no other manager to choose.
         Optional<Timestamp> responsibleSince =
                 onlySurvivor ? world.responsibilities().masterSince() : HealerSelection.responsibleSince(world);
         // The loss itself moves the VIP. Only a later move shows that the network has changed again.

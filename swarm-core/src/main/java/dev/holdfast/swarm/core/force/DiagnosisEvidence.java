@@ -34,7 +34,7 @@ import java.util.function.Predicate;
  *     Swarm, but then refuse to start a Swarm node ({@code Config.IsSwarmCompatible} in Moby)
  * @param dataDirectory Docker's data directory ({@code data-root})
  */
-record NodeFacts(
+record DiagnosisEvidence(
         Optional<Manager> self,
         List<Manager> otherManagers,
         Optional<String> agentWithLeader,
@@ -71,7 +71,7 @@ record NodeFacts(
                 && !hasLastForceFailed(world);
     }
 
-    static NodeFacts of(World world) {
+    static DiagnosisEvidence of(World world) {
         Timed<DockerState.PollResult> poll = world.docker().lastPoll().orElseThrow();
         LocalFacts local = LocalFacts.of(world);
         RaftState raftState = world.persistentState().raftState();
@@ -84,7 +84,7 @@ record NodeFacts(
                 world.docker().is(SwarmState.INACTIVE) ? hasRaftLog : poll.wasUnchangedFor(FORCE_SETTLE_TIME);
         boolean forceFailed = hasLastForceFailed(world) && seemsStuck;
         boolean diskFull = local.freeBytes() < RAFT_FILE_BYTES;
-        return new NodeFacts(
+        return new DiagnosisEvidence(
                 world.ownManager(),
                 world.otherManagers(),
                 findAgentIfLeaderless(world, AgentReport::seesLeader),
