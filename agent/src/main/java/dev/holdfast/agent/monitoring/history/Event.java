@@ -83,10 +83,6 @@ public record Event(
             return this == NOTICE || this == RECOVERED || this == CLUSTER_RESTART;
         }
 
-        boolean isReturn() {
-            return this == HOST_BACK || this == QUORUM_BACK;
-        }
-
         public Level level() {
             return level;
         }

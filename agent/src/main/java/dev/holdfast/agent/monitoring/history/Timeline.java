@@ -331,16 +331,28 @@ final class Timeline {
             return;
         }
         openProblems.remove(end.event().key());
+        String title = switch (end.event().kind()) {
+            // Only the absence of a host is timed, because its heartbeats show when that began. Other problems are
+            // noticed late, for example because Docker takes a minute to report the tasks of a lost node.
+            case HOST_BACK ->
+                titleOf(end)
+                        + TextFormat.prefixIfPresent(
+                                " after ", findDuration(open, end).map(TextFormat::duration));
+            case QUORUM_BACK -> titleOf(end);
+            default -> "Resolved: " + titleOf(end);
+        };
+        addItem(end, text -> Description.of(text.subject(), title), Duration.ZERO);
+    }
+
+    /** Returns how long a host was unreachable, if another host has observed that without a gap. */
+    private Optional<Duration> findDuration(Occurrence open, LogEntry end) {
         Duration duration = Duration.between(wallTimeOf(open.start()), wallTimeOf(end));
         long logicalMillis = end.eventTime() - open.start().eventTime();
         boolean clocksAgree =
                 duration.isPositive() && Math.abs(logicalMillis - duration.toMillis()) <= CLOCK_TOLERANCE_MILLIS;
-        // The other possible phase is END_UNTIMED: the problem had gaps, or ended while the agent was not running.
-        boolean wasWatched = end.event().phase() == LocalEvent.Phase.END
+        boolean wasWatched = end.event().phase() != LocalEvent.Phase.END_UNTIMED
                 && !open.continuousObservers().isEmpty();
-        String after = clocksAgree && wasWatched ? " after " + TextFormat.duration(duration) : "";
-        String title = end.event().kind().isReturn() ? titleOf(end) + after : "Resolved" + after + ": " + titleOf(end);
-        addItem(end, text -> Description.of(text.subject(), title), Duration.ZERO);
+        return Optional.of(duration).filter(_ -> clocksAgree && wasWatched);
     }
 
     private static String titleOf(LogEntry entry) {

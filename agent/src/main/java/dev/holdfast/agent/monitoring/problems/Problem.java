@@ -16,8 +16,8 @@ import java.util.Optional;
  * @param present whether the latest report contains the finding. If not, the problem is ending or cannot be measured
  * @param goneSince when a report first confirmed that the problem was gone
  * @param relapse whether the problem has come back shortly after it was resolved
- * @param continuous whether this agent saw the problem begin, and has seen it without a gap since. Otherwise its
- *     duration is unknown
+ * @param continuous whether this agent has seen the problem without a gap. Otherwise the history cannot state how long
+ *     a host was unreachable
  * @param outage whether this tracks a service's total outage. An outage is tracked separately from the service's
  *     general problem, so that it causes a new alert even if the service was already degraded
  */

@@ -93,7 +93,6 @@ public final class ProblemTracker {
 
     private Optional<Timestamp> startedAt = Optional.empty();
     private Optional<Timestamp> steppedAt = Optional.empty();
-    private Optional<ClusterReport> previousReport = Optional.empty();
 
     /** Resumes the problems that were firing before a restart, so that they neither start again nor end unnoticed. */
     public void resume(List<Finding> open, Timestamp now) {
@@ -172,7 +171,6 @@ public final class ProblemTracker {
                 .filter(problem -> !problem.present() && problem.goneSince().isEmpty())
                 .map(Problem::id)
                 .collect(Collectors.toSet()));
-        previousReport = Optional.of(report);
         return transitions;
     }
 
@@ -220,12 +218,12 @@ public final class ProblemTracker {
         if (stage == Stage.FIRING && !finding.isProblem()) {
             return before.orElseThrow().absent(Optional.empty());
         }
-        // The history only shows the duration of a continuous problem, which is one whose start is known and that was
-        // never seen to be gone since. A problem that was resumed after a restart of the agent counts as continuous.
+        // The history only shows how long a host was unreachable if that host was never seen in between. A problem that
+        // was resumed after a restart of the agent counts as continuous.
         boolean continuous = before.filter(_ -> stage == Stage.PENDING || stage == Stage.FIRING)
                 .map(last -> resumedIds.contains(last.id())
                         || (last.continuous() && last.goneSince().isEmpty()))
-                .orElseGet(() -> isStartKnown(finding, cause, before));
+                .orElse(true);
         Problem problem = new Problem(
                 finding, cause, stage, began, /* present= */ true, Optional.empty(), relapse, continuous, outage);
         if (problem.isFiring()) {
@@ -236,21 +234,6 @@ public final class ProblemTracker {
         }
         Duration delay = lostAt.isPresent() ? HOST_DELAY : delayOf(problem, presence, now);
         return problem.inStage(began.hasReachedAge(delay, now) ? Stage.FIRING : Stage.PENDING);
-    }
-
-    /**
-     * Returns whether a problem that starts its delay now has really just begun. An effect begins with its cause, but
-     * Docker may need a minute to notice it. A problem is also older if it has been muted, or if the previous report
-     * could not have shown it, for example because the Swarm had no leader.
-     */
-    private boolean isStartKnown(Finding finding, Finding cause, Optional<Problem> before) {
-        if (finding.code() == FindingCode.HOST_UNREACHABLE) {
-            // This problem is backdated to the host's last response.
-            return true;
-        }
-        return finding.key().equals(cause.key())
-                && before.filter(problem -> problem.stage() == Stage.MUTED).isEmpty()
-                && previousReport.map(report -> canMeasure(finding, report)).orElse(true);
     }
 
     /**

@@ -48,6 +48,11 @@ class EventLogTest {
                 phase, Event.Kind.ERROR, "problem", Description.of("a", text), /* age= */ Duration.ZERO));
     }
 
+    private static List<LocalEvent> hostReturned() {
+        return List.of(new LocalEvent(
+                LocalEvent.Phase.END, Event.Kind.HOST_BACK, "problem", Description.of("a", "up"), Duration.ZERO));
+    }
+
     private static LocalEvent oneOff(String text) {
         return oneEvent(LocalEvent.Phase.ONE_OFF, text).getFirst();
     }
@@ -123,18 +128,18 @@ class EventLogTest {
         now = now.plus(Duration.ofSeconds(10));
         a.write("a", oneEvent(LocalEvent.Phase.START, "down"));
         now = now.plus(Duration.ofSeconds(10));
-        a.write("a", oneEvent(LocalEvent.Phase.END, "up"));
+        a.write("a", hostReturned());
         now = now.plus(Duration.ofSeconds(10));
-        skewed.write("skewed", oneEvent(LocalEvent.Phase.END, "up"));
+        skewed.write("skewed", hostReturned());
         sync(skewed, a);
         // No duration is shown, because the two wall clocks disagree.
-        assertThat(texts(a.timeline())).isEqualTo("down.; Resolved: up.");
+        assertThat(texts(a.timeline())).isEqualTo("down.; up.");
 
         // NTP sets the clock. The next write records that step, even without any events.
         clockErrors.clear();
         skewed.write("skewed", List.of());
         sync(skewed, a);
-        assertThat(texts(a.timeline())).isEqualTo("down.; Resolved after 20 s: up.");
+        assertThat(texts(a.timeline())).isEqualTo("down.; up after 20 s.");
         assertThat(a.timeline().events().getFirst().at()).isEqualTo(NOON);
         assertThat(skewed.write("skewed", List.of()))
                 .as("the step is recorded only once")

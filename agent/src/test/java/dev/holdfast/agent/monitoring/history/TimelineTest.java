@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
  * Tests how the log entries of the hosts a, b and c are merged into one history.
  *
  * <p>{@code start("error", "a", "b")} logs the start of the problem "error" first on a, then on b. All starts and ends
- * are ten seconds apart, which gives the expected durations. In the tests of VIP moves, b takes 10.0.0.70 at 0.1 s on
+ * are ten seconds apart. In the tests of VIP moves, b takes 10.0.0.70 at 0.1 s on
  * the test's clock, 3.5 s after the last advertisement from a.
  */
 class TimelineTest {
@@ -30,7 +30,17 @@ class TimelineTest {
         start("error", "a", "b", "c");
         end("error", "a", "c", "b");
 
-        assertHistory("a: error starts.", "Resolved after 30 s: a: error ends.");
+        assertHistory("a: error starts.", "Resolved: a: error ends.");
+    }
+
+    @Test
+    void showsHowLongAHostWasUnreachable() {
+        append("a", loss("b", LocalEvent.Phase.START));
+        append("a", returnOf("b", LocalEvent.Phase.END));
+        append("a", loss("c", LocalEvent.Phase.START));
+        append("a", returnOf("c", LocalEvent.Phase.END_UNTIMED));
+
+        assertHistory("b is down.", "b is back after 10 s.", "c is down.", "c is back.");
     }
 
     @Test
@@ -40,11 +50,7 @@ class TimelineTest {
         start("error", "b");
         end("error", "b");
 
-        assertHistory(
-                "a: error starts.",
-                "Resolved after 10 s: a: error ends.",
-                "b: error starts.",
-                "Resolved after 10 s: b: error ends.");
+        assertHistory("a: error starts.", "Resolved: a: error ends.", "b: error starts.", "Resolved: b: error ends.");
     }
 
     @Test
@@ -92,6 +98,15 @@ class TimelineTest {
                 Event.Kind.HOST_LOST,
                 "host-unreachable/" + host,
                 Description.of(host, host + " is down"),
+                Duration.ZERO);
+    }
+
+    private static LocalEvent returnOf(String host, LocalEvent.Phase phase) {
+        return new LocalEvent(
+                phase,
+                Event.Kind.HOST_BACK,
+                "host-unreachable/" + host,
+                Description.of(host, host + " is back"),
                 Duration.ZERO);
     }
 
