@@ -35,7 +35,7 @@ import dev.holdfast.agent.monitoring.alerts.ChangeNotices;
 import dev.holdfast.agent.monitoring.firewall.FirewallProbes;
 import dev.holdfast.agent.monitoring.history.HistoryRecorder;
 import dev.holdfast.agent.monitoring.metrics.AgentTimers;
-import dev.holdfast.agent.monitoring.status.AgentStatus;
+import dev.holdfast.agent.monitoring.status.AgentSnapshot;
 import dev.holdfast.agent.monitoring.status.HoldfastVersion;
 import dev.holdfast.agent.monitoring.status.PlannedWork;
 import dev.holdfast.agent.monitoring.views.ClusterMonitor;
@@ -185,8 +185,8 @@ public final class Agent {
      * The path and warnings of the configuration file in use. After a reload that could not be applied, it also holds
      * the location of the error, which in that case is just the path of the file.
      */
-    private volatile AgentStatus.Configuration configStatus =
-            new AgentStatus.Configuration("", List.of(), Optional.empty());
+    private volatile AgentSnapshot.Configuration configStatus =
+            new AgentSnapshot.Configuration("", List.of(), Optional.empty());
     /** The result of {@link #startHostChecks}. Each reload replaces the future, so a slow earlier run has no effect. */
     private volatile CompletableFuture<List<ConfigWarning>> hostWarnings = new CompletableFuture<>();
 
@@ -403,7 +403,7 @@ public final class Agent {
     /** Checks in the background that the scripts and other resources named in the configuration are usable. */
     private void startHostChecks(LoadedConfig loaded) {
         String file = loaded.positions().file();
-        configStatus = new AgentStatus.Configuration(file, loaded.warnings(), Optional.empty());
+        configStatus = new AgentSnapshot.Configuration(file, loaded.warnings(), Optional.empty());
         CompletableFuture<List<ConfigWarning>> result = new CompletableFuture<>();
         hostWarnings = result;
         Thread.ofPlatform().daemon().name("host-checks").start(() -> {
@@ -509,7 +509,7 @@ public final class Agent {
     private ReloadResult rejectInapplicableConfig(Exception reason) {
         String message = String.valueOf(reason.getMessage());
         reloadsRefused.incrementAndGet();
-        configStatus = new AgentStatus.Configuration(
+        configStatus = new AgentSnapshot.Configuration(
                 configStatus.file(), configStatus.warnings(), Optional.of(configStatus.file()));
         LOG.error(
                 "Reload failed: the new configuration cannot be applied: {}; keeping the previous" + " configuration",
@@ -653,22 +653,22 @@ public final class Agent {
     }
 
     /** Returns a snapshot of the whole agent, or empty if the VRRP event loop does not respond in time. */
-    Optional<AgentStatus> status() {
+    Optional<AgentSnapshot> status() {
         CompletableFuture<List<InstanceStatus>> instancesFuture = engine.status();
         CompletableFuture<EngineStatus> engineStatus = engine.engineStatus();
         try {
             // The virtual routers of service VIPs are reported separately from the configured instances.
-            List<AgentStatus.Instance> configuredInstances = new ArrayList<>();
+            List<AgentSnapshot.Instance> configuredInstances = new ArrayList<>();
             List<InstanceStatus> serviceRouters = new ArrayList<>();
             for (InstanceStatus instance : awaitStatus(instancesFuture)) {
                 String name = instance.spec().name();
                 if (ServiceRouters.isServiceRouter(name)) {
                     serviceRouters.add(instance);
                 } else {
-                    configuredInstances.add(new AgentStatus.Instance(instance, trackers.effectsOn(name)));
+                    configuredInstances.add(new AgentSnapshot.Instance(instance, trackers.effectsOn(name)));
                 }
             }
-            return Optional.of(new AgentStatus(
+            return Optional.of(new AgentSnapshot(
                     config.node(),
                     HoldfastVersion.current(),
                     currentConfigStatus(),
@@ -697,12 +697,12 @@ public final class Agent {
         return status.get(STATUS_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
     }
 
-    private AgentStatus.Configuration currentConfigStatus() {
-        AgentStatus.Configuration current = configStatus;
+    private AgentSnapshot.Configuration currentConfigStatus() {
+        AgentSnapshot.Configuration current = configStatus;
         List<ConfigWarning> warnings = Stream.concat(
                         current.warnings().stream(), hostWarnings.getNow(List.of()).stream())
                 .toList();
-        return new AgentStatus.Configuration(
+        return new AgentSnapshot.Configuration(
                 current.file(), warnings, configWatcher.fault().or(current::reloadError), container.findings());
     }
 
@@ -715,8 +715,8 @@ public final class Agent {
                 HealClock.system().timestamp());
     }
 
-    private AgentStatus.ProcessCounters processCounters() {
-        return new AgentStatus.ProcessCounters(
+    private AgentSnapshot.ProcessCounters processCounters() {
+        return new AgentSnapshot.ProcessCounters(
                 reloads.get(),
                 reloadsRefused.get(),
                 LogSetup.droppedLines(),

@@ -9,7 +9,7 @@ import dev.holdfast.peer.RefusalLog.RefusalCounters;
 import dev.holdfast.swarm.core.cluster.SwarmInventory;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.peer.AddressReport;
-import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.peer.Member;
 import dev.holdfast.swarm.core.peer.MemberList;
 import dev.holdfast.swarm.core.peer.PeerReply;
@@ -108,11 +108,11 @@ final class LyingAgent {
         }
     }
 
-    private AgentReport report() {
-        return new AgentReport(
+    private Heartbeat report() {
+        return new Heartbeat(
                 "liar",
                 /* master= */ true,
-                new AgentReport.SwarmStatus(
+                new Heartbeat.SwarmStatus(
                         Optional.of(SwarmState.HAS_LEADER),
                         /* stateMillis= */ Long.MAX_VALUE,
                         Optional.of(managers.getFirst()),
@@ -121,8 +121,8 @@ final class LyingAgent {
                         Optional.of("nobody"),
                         new StateVersion(HUGE, Long.MAX_VALUE),
                         /* lastLogIndex= */ 0),
-                AgentReport.Containers.EMPTY,
-                AgentReport.Healing.INITIAL,
+                Heartbeat.Containers.EMPTY,
+                Heartbeat.Healing.INITIAL,
                 AddressReport.EMPTY);
     }
 

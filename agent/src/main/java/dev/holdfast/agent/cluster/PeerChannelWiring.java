@@ -10,9 +10,9 @@ import dev.holdfast.agent.runtime.ControlException;
 import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.swarm.api.PeerRequestHandler;
 import dev.holdfast.swarm.api.Peers;
-import dev.holdfast.swarm.core.gate.AgentReportFactory;
+import dev.holdfast.swarm.core.gate.HeartbeatFactory;
 import dev.holdfast.swarm.core.peer.AddressReport;
-import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.host.LocalAddresses;
 import dev.holdfast.swarm.loop.Reconciler;
@@ -39,7 +39,7 @@ public final class PeerChannelWiring implements AutoCloseable {
     private final Membership membership;
     private volatile String localName = "";
     /** The report that was built last, with the {@link World} (the reconciler's snapshot) that it was built from. */
-    private volatile Map.@Nullable Entry<World, AgentReport> lastReport;
+    private volatile Map.@Nullable Entry<World, Heartbeat> lastReport;
 
     /** The argument of the latest {@link #publish}, kept to detect changes. */
     private volatile AddressReport published = AddressReport.EMPTY;
@@ -121,12 +121,12 @@ public final class PeerChannelWiring implements AutoCloseable {
         return reconciler.get().map(Reconciler::world);
     }
 
-    private AgentReport localReport() {
+    private Heartbeat localReport() {
         return reconciler
                 .get()
                 .map(Reconciler::recentWorld)
                 .map(this::reportOf)
-                .orElseGet(() -> AgentReportFactory.withoutSwarm(localName, isMaster.getAsBoolean()));
+                .orElseGet(() -> HeartbeatFactory.withoutSwarm(localName, isMaster.getAsBoolean()));
     }
 
     /**
@@ -134,10 +134,10 @@ public final class PeerChannelWiring implements AutoCloseable {
      * changes.
      */
     @SuppressWarnings("ReferenceEquality")
-    private AgentReport reportOf(World world) {
-        Map.Entry<World, AgentReport> last = lastReport;
+    private Heartbeat reportOf(World world) {
+        Map.Entry<World, Heartbeat> last = lastReport;
         if (last == null || last.getKey() != world || !last.getValue().agent().equals(localName)) {
-            last = Map.entry(world, AgentReportFactory.create(localName, world));
+            last = Map.entry(world, HeartbeatFactory.create(localName, world));
             lastReport = last;
         }
         return last.getValue();

@@ -15,8 +15,8 @@ import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.core.gate.Gate;
 import dev.holdfast.swarm.core.gate.Round;
 import dev.holdfast.swarm.core.peer.AddressReport;
-import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.peer.ForceReport;
+import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.peer.StateVersion;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Plan;
@@ -70,7 +70,7 @@ public final class WorldBuilder {
 
     private final Map<Query<?>, Object> stubs = new HashMap<>();
     /** The reports that are delivered again whenever the clock advances, by agent name. */
-    private final Map<String, AgentReport> activeReports = new TreeMap<>();
+    private final Map<String, Heartbeat> activeReports = new TreeMap<>();
     /** Every agent that has ever reported, including those that have stopped, by name. */
     private final Map<String, KnownPeers.Peer> hosts = new TreeMap<>();
 
@@ -112,16 +112,16 @@ public final class WorldBuilder {
     }
 
     /** Returns the report of agent number {@code n}, whose Docker daemon is in the given state. */
-    public static AgentReport report(int n, SwarmState state) {
+    public static Heartbeat report(int n, SwarmState state) {
         return report(n, state, null);
     }
 
     /** Returns the report of agent number {@code n}, which announces the given action to the other agents. */
-    public static AgentReport report(int n, SwarmState state, Action intent) {
-        return new AgentReport(
+    public static Heartbeat report(int n, SwarmState state, Action intent) {
+        return new Heartbeat(
                 "a" + n,
                 /* master= */ false,
-                new AgentReport.SwarmStatus(
+                new Heartbeat.SwarmStatus(
                         Optional.ofNullable(state),
                         /* stateMillis= */ 0,
                         Optional.of("m" + n),
@@ -130,8 +130,8 @@ public final class WorldBuilder {
                         state == SwarmState.HAS_LEADER ? Optional.of("m1") : Optional.empty(),
                         new StateVersion(/* epoch= */ 0, /* index= */ 10),
                         /* lastLogIndex= */ 0),
-                AgentReport.Containers.EMPTY,
-                new AgentReport.Healing(
+                Heartbeat.Containers.EMPTY,
+                new Heartbeat.Healing(
                         RecoveryPolicy.GUARDED,
                         Optional.ofNullable(intent),
                         /* blocker= */ Optional.empty(),
@@ -178,7 +178,7 @@ public final class WorldBuilder {
     }
 
     /** Delivers another agent's report now, and again whenever the clock advances. */
-    public WorldBuilder receiveReports(AgentReport report) {
+    public WorldBuilder receiveReports(Heartbeat report) {
         activeReports.put(report.agent(), report);
         return advanceClock(Duration.ZERO);
     }

@@ -1,6 +1,6 @@
 package dev.holdfast.swarm.api;
 
-import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.world.KnownPeers;
@@ -17,14 +17,14 @@ public interface Peers {
      * Fetches a fresh report from an agent. The result is empty if none arrives in time. The default implementation has
      * no connections, so its result is always empty.
      */
-    default Optional<AgentReport> report(String agent, Duration timeout) {
+    default Optional<Heartbeat> report(String agent, Duration timeout) {
         return Optional.empty();
     }
 
     /**
      * Sends a request to one agent and waits for the reply. This method never throws.
      *
-     * @param agent the agent's name, as in {@link AgentReport#agent()}
+     * @param agent the agent's name, as in {@link Heartbeat#agent()}
      * @return the reply, or {@link PeerReply.NoAnswer} if none arrives in time
      */
     PeerReply ask(String agent, PeerRequest request, Duration timeout);

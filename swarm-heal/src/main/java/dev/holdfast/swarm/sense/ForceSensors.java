@@ -9,7 +9,7 @@ import dev.holdfast.swarm.core.cluster.ProbeOutcome;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.Witness;
-import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.world.KnownPeers;
@@ -77,7 +77,7 @@ record ForceSensors(HealEnvironment environment, World world) {
 
     /** Probes a manager directly and, in parallel, through every agent that has reported recently. */
     ProbeHistory.ProbeResult probeManager(Endpoint manager) {
-        List<AgentReport> agents = world.peerReports(KnownPeers.PRESENCE_TIMEOUT);
+        List<Heartbeat> agents = world.peerReports(KnownPeers.PRESENCE_TIMEOUT);
         List<Supplier<ProbeOutcome>> probes = new ArrayList<>();
         agents.forEach(peer -> probes.add(() -> probeThrough(peer.agent(), manager)));
         probes.add(() -> environment.managerProbe().probe(manager));

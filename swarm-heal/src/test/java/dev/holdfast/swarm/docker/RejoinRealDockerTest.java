@@ -16,9 +16,9 @@ import dev.holdfast.swarm.core.config.HealConfig;
 import dev.holdfast.swarm.core.config.HealConfig.RejoinMode;
 import dev.holdfast.swarm.core.config.SwarmConfig;
 import dev.holdfast.swarm.core.config.Witness;
-import dev.holdfast.swarm.core.gate.AgentReportFactory;
 import dev.holdfast.swarm.core.gate.Gate;
-import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.gate.HeartbeatFactory;
+import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.peer.StateVersion;
@@ -219,14 +219,14 @@ class RejoinRealDockerTest {
             }
 
             @Override
-            public Optional<AgentReport> report(String agent, Duration timeout) {
+            public Optional<Heartbeat> report(String agent, Duration timeout) {
                 // The test forces through the CLI, which increments no epoch, so it must supply the version itself.
                 return Optional.ofNullable(other.get())
                         .map(peerAgent -> peerAgent.latest().get())
                         .map(world -> {
-                            ObjectNode report = StateDirectory.JSON.valueToTree(AgentReportFactory.create(name, world));
+                            ObjectNode report = StateDirectory.JSON.valueToTree(HeartbeatFactory.create(name, world));
                             report.withObject("/swarm").putPOJO("stateVersion", version);
-                            return StateDirectory.JSON.convertValue(report, AgentReport.class);
+                            return StateDirectory.JSON.convertValue(report, Heartbeat.class);
                         });
             }
 

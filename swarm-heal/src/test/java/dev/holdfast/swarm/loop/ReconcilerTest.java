@@ -21,7 +21,7 @@ import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.finding.Findings;
-import dev.holdfast.swarm.core.force.Diagnosis;
+import dev.holdfast.swarm.core.force.ManualRepair;
 import dev.holdfast.swarm.core.gate.Gate;
 import dev.holdfast.swarm.core.peer.AddressReport;
 import dev.holdfast.swarm.core.peer.HypotheticalLoss;
@@ -447,7 +447,7 @@ class ReconcilerTest {
         fixture.dockerReplies = () -> new DockerReplies(
                 new ApiReply.Ok<>(info), SwarmFixtures.soleManager().nodes());
         fixture.restart().runSeconds(30);
-        assertThat(Diagnosis.find(fixture.reconciler.world()).map(Diagnosis::reason))
+        assertThat(ManualRepair.find(fixture.reconciler.world()).map(ManualRepair::reason))
                 .contains(Reason.ADDRESS_CHANGED);
     }
 

@@ -9,10 +9,10 @@ import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.config.SwarmConfig;
 import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.core.force.ForceConditions;
-import dev.holdfast.swarm.core.gate.AgentReportFactory;
 import dev.holdfast.swarm.core.gate.Gate;
+import dev.holdfast.swarm.core.gate.HeartbeatFactory;
 import dev.holdfast.swarm.core.gate.Round;
-import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.plan.Action;
@@ -139,7 +139,7 @@ final class SimulatedAgent implements AgentUnderTest, Peers, ManagerProbe, HealL
     private @Nullable Round latestRound;
 
     /** The report of the latest round, computed lazily. */
-    private @Nullable AgentReport cachedReport;
+    private @Nullable Heartbeat cachedReport;
 
     private SimulatedAgent(AgentProcess process, Setup setup) {
         this.process = process;
@@ -377,7 +377,7 @@ final class SimulatedAgent implements AgentUnderTest, Peers, ManagerProbe, HealL
         }
     }
 
-    private void receiveReport(SimulatedHost sender, AgentReport report) {
+    private void receiveReport(SimulatedHost sender, Heartbeat report) {
         KnownPeers.Peer previous = peerReports.get(sender.id);
         Timestamp now = process.timestamp();
         peerReports.put(
@@ -385,8 +385,8 @@ final class SimulatedAgent implements AgentUnderTest, Peers, ManagerProbe, HealL
         hasNewReports = true;
     }
 
-    private AgentReport reportOf(World world) {
-        return AgentReportFactory.create(host.name, world);
+    private Heartbeat reportOf(World world) {
+        return HeartbeatFactory.create(host.name, world);
     }
 
     @Override
@@ -406,7 +406,7 @@ final class SimulatedAgent implements AgentUnderTest, Peers, ManagerProbe, HealL
     }
 
     @Override
-    public Optional<AgentReport> report(String agent, Duration timeout) {
+    public Optional<Heartbeat> report(String agent, Duration timeout) {
         return exchange(agent, timeout, peer -> peer.reportOf(peer.reconciler.world()));
     }
 

@@ -25,7 +25,7 @@ import com.fasterxml.jackson.databind.type.LogicalType;
 import com.fasterxml.jackson.datatype.jdk8.Jdk8Module;
 import dev.holdfast.agent.runtime.text.Printable;
 import dev.holdfast.peer.PeerRefusal;
-import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.host.EnumDefaults;
@@ -123,8 +123,8 @@ public final class PeerCodec {
 
     // While nothing changes, an agent sends the same heartbeat every second, and the JSON is identical for requests and
     // replies. Encoding and decoding it costs more than sending it, so both results are cached.
-    private static final Map<String, AgentReport> DECODED_REPORTS = new ConcurrentHashMap<>();
-    private static volatile Map.@Nullable Entry<AgentReport, String> lastEncoded;
+    private static final Map<String, Heartbeat> DECODED_REPORTS = new ConcurrentHashMap<>();
+    private static volatile Map.@Nullable Entry<Heartbeat, String> lastEncoded;
 
     private record Envelope(String type, Object body) {}
 
@@ -186,7 +186,7 @@ public final class PeerCodec {
 
     /** Encodes a request as JSON. */
     public static String encode(PeerRequest request) {
-        return request instanceof PeerRequest.Report(AgentReport report) ? writeReport(report) : write(request);
+        return request instanceof PeerRequest.Report(Heartbeat report) ? writeReport(report) : write(request);
     }
 
     /** Encodes a reply as JSON. {@link PeerReply.NoAnswer} represents a local failure and is rejected. */
@@ -194,11 +194,11 @@ public final class PeerCodec {
         if (reply instanceof PeerReply.NoAnswer) {
             throw new IllegalArgumentException("NoAnswer must not be sent");
         }
-        return reply instanceof PeerReply.Report(AgentReport report) ? writeReport(report) : write(reply);
+        return reply instanceof PeerReply.Report(Heartbeat report) ? writeReport(report) : write(reply);
     }
 
-    private static String writeReport(AgentReport report) {
-        Map.Entry<AgentReport, String> last = lastEncoded;
+    private static String writeReport(Heartbeat report) {
+        Map.Entry<Heartbeat, String> last = lastEncoded;
         String text =
                 last != null && last.getKey().equals(report) ? last.getValue() : write(new PeerRequest.Report(report));
         // Store this report object even if an equal one was cached. The same object is sent to the other peers next,
@@ -209,17 +209,17 @@ public final class PeerCodec {
 
     /** Decodes and validates a request. */
     public static PeerRequest decodeRequest(String text) throws DecodeException {
-        AgentReport known = findDecoded(text);
+        Heartbeat known = findDecoded(text);
         return known != null ? new PeerRequest.Report(known) : cacheIfReport(text, read(text, REQUESTS));
     }
 
     /** Decodes and validates a reply. The result is never a {@link PeerReply.NoAnswer}. */
     public static PeerReply decodeReply(String text) throws DecodeException {
-        AgentReport known = findDecoded(text);
+        Heartbeat known = findDecoded(text);
         return known != null ? new PeerReply.Report(known) : cacheIfReport(text, read(text, REPLIES));
     }
 
-    private static @Nullable AgentReport findDecoded(String text) {
+    private static @Nullable Heartbeat findDecoded(String text) {
         return text.length() <= MAX_CACHED_CHARS ? DECODED_REPORTS.get(text) : null;
     }
 
@@ -229,8 +229,8 @@ public final class PeerCodec {
         }
         if (text.length() <= MAX_CACHED_CHARS) {
             switch (message) {
-                case PeerRequest.Report(AgentReport report) -> DECODED_REPORTS.put(text, report);
-                case PeerReply.Report(AgentReport report) -> DECODED_REPORTS.put(text, report);
+                case PeerRequest.Report(Heartbeat report) -> DECODED_REPORTS.put(text, report);
+                case PeerReply.Report(Heartbeat report) -> DECODED_REPORTS.put(text, report);
                 default -> {}
             }
         }

@@ -3,7 +3,7 @@ package dev.holdfast.agent.cluster.peers;
 import dev.holdfast.peer.PeerChannel;
 import dev.holdfast.peer.PeerChannel.PeerState;
 import dev.holdfast.swarm.core.cluster.Endpoint;
-import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.peer.MemberList;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -31,7 +31,7 @@ final class PeerDiscovery {
      */
     private static final int STABLE_ROUNDS_PER_DISCOVERY = 5;
 
-    private final Supplier<AgentReport> localReport;
+    private final Supplier<Heartbeat> localReport;
     private final Supplier<Set<InetAddress>> hostAddresses;
     private final Supplier<Set<InetAddress>> swarmAddresses;
     private final Membership membership;
@@ -52,7 +52,7 @@ final class PeerDiscovery {
     }
 
     PeerDiscovery(
-            Supplier<AgentReport> localReport,
+            Supplier<Heartbeat> localReport,
             Supplier<Set<InetAddress>> hostAddresses,
             Supplier<Set<InetAddress>> swarmAddresses,
             Membership membership,

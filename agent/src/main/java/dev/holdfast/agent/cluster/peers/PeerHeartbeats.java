@@ -1,7 +1,7 @@
 package dev.holdfast.agent.cluster.peers;
 
 import dev.holdfast.swarm.api.Peers;
-import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.peer.MemberList;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import java.time.Duration;
@@ -9,7 +9,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Exchanges heartbeats with the connected agents. In an exchange, two agents swap their {@link AgentReport}s, and
+ * Exchanges heartbeats with the connected agents. In an exchange, two agents swap their {@link Heartbeat}s, and
  * also their {@link MemberList}s if those differ. {@link PeerMessenger} starts the due exchanges in each round,
  * about once a second.
  *

@@ -6,7 +6,7 @@ import dev.holdfast.peer.PeerRefusal;
 import dev.holdfast.peer.RefusalLog.RefusalCounters;
 import dev.holdfast.swarm.api.PeerRequestHandler;
 import dev.holdfast.swarm.core.finding.FindingCode;
-import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.peer.MemberList;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
@@ -77,7 +77,7 @@ final class PeerInbox {
 
     private PeerReply handleRequest(String from, PeerRequest request) {
         return switch (request) {
-            case PeerRequest.Report(AgentReport report) -> {
+            case PeerRequest.Report(Heartbeat report) -> {
                 if (!report.agent().equals(from)) {
                     yield refuse(PeerRefusal.BAD_NAME, "the report names a different agent");
                 }
@@ -123,7 +123,7 @@ final class PeerInbox {
             counters.increment(e.refusal());
             return new PeerReply.NoAnswer(e.refusal().text() + ": " + e.getMessage());
         }
-        if (reply instanceof PeerReply.Report(AgentReport report)) {
+        if (reply instanceof PeerReply.Report(Heartbeat report)) {
             if (!report.agent().equals(agent)) {
                 counters.increment(PeerRefusal.BAD_NAME);
                 return new PeerReply.NoAnswer("the report names a different agent");
@@ -136,11 +136,11 @@ final class PeerInbox {
     /** Stores a placeholder for a heartbeat that cannot be decoded, which shows that its sender is still running. */
     private void recordIfUnreadableReport(String agent, String text) {
         if (PeerCodec.isReport(text)) {
-            recordReport(AgentReport.notUnderstood(agent));
+            recordReport(Heartbeat.notUnderstood(agent));
         }
     }
 
-    private void recordReport(AgentReport report) {
+    private void recordReport(Heartbeat report) {
         boolean addressReportChanged = reports.recordReport(report);
         if (addressReportChanged) {
             host.onPeerAddressReportChanged();

@@ -11,7 +11,7 @@ import dev.holdfast.peer.RefusalLog.RefusalCounters;
 import dev.holdfast.peer.net.SocketAddresses;
 import dev.holdfast.swarm.api.PeerRequestHandler;
 import dev.holdfast.swarm.api.Peers;
-import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.peer.MemberList;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
@@ -65,7 +65,7 @@ public final class PeerMessenger implements Peers, AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(PeerMessenger.class);
 
-    private final Supplier<AgentReport> localReport;
+    private final Supplier<Heartbeat> localReport;
     private final Membership membership;
     private final RefusalCounters refusalCounts = new RefusalCounters();
     private final RequestCounts requestCounts = new RequestCounts();
@@ -103,7 +103,7 @@ public final class PeerMessenger implements Peers, AutoCloseable {
      */
     public PeerMessenger(
             PeerRequestHandler requestHandler,
-            Supplier<AgentReport> localReport,
+            Supplier<Heartbeat> localReport,
             Supplier<Set<InetAddress>> hostAddresses,
             Supplier<Set<InetAddress>> swarmAddresses,
             Membership membership,
@@ -250,9 +250,9 @@ public final class PeerMessenger implements Peers, AutoCloseable {
     }
 
     @Override
-    public Optional<AgentReport> report(String agent, Duration timeout) {
+    public Optional<Heartbeat> report(String agent, Duration timeout) {
         PeerReply reply = ask(agent, new PeerRequest.Report(localReport.get()), timeout);
-        return reply instanceof PeerReply.Report(AgentReport report) ? Optional.of(report) : Optional.empty();
+        return reply instanceof PeerReply.Report(Heartbeat report) ? Optional.of(report) : Optional.empty();
     }
 
     @Override

@@ -1,7 +1,7 @@
 package dev.holdfast.agent.cluster.peers;
 
 import dev.holdfast.swarm.core.peer.AddressReport;
-import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.KnownPeers;
 import dev.holdfast.swarm.host.HealClock;
@@ -12,7 +12,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Stores the latest {@link AgentReport} of each other agent, and its announcements of planned outages.
+ * Stores the latest {@link Heartbeat} of each other agent, and its announcements of planned outages.
  * {@link PeerMessenger} fills this table, and self-healing reads it as {@link KnownPeers}. This class is thread-safe.
  */
 final class PeerReports {
@@ -23,10 +23,10 @@ final class PeerReports {
     private final SortedMap<String, KnownPeers.Peer> hosts = new TreeMap<>();
 
     /**
-     * Stores a report. Returns whether its {@link AgentReport#serving} part has changed, which may require a VIP to
+     * Stores a report. Returns whether its {@link Heartbeat#serving} part has changed, which may require a VIP to
      * move.
      */
-    synchronized boolean recordReport(AgentReport report) {
+    synchronized boolean recordReport(Heartbeat report) {
         KnownPeers.Peer before = hosts.get(report.agent());
         Timestamp now = HealClock.system().timestamp();
         if (hosts.containsKey(report.agent()) || hosts.size() < MAX_AGENTS) {

@@ -2,7 +2,7 @@ package dev.holdfast.agent.cluster.peers;
 
 import dev.holdfast.swarm.api.PeerRequestHandler;
 import dev.holdfast.swarm.core.cluster.Endpoint;
-import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.probe.ManagerProbe;
@@ -20,7 +20,7 @@ import java.util.function.Supplier;
  * @param delegate handles all other requests
  */
 public record PeerRequestRouter(
-        Supplier<AgentReport> localReport,
+        Supplier<Heartbeat> localReport,
         Supplier<Set<Endpoint>> managers,
         ManagerProbe probe,
         PeerRequestHandler delegate)

@@ -3,7 +3,7 @@ package dev.holdfast.agent.cluster.peers;
 import dev.holdfast.peer.PeerChannel.PeerState;
 import dev.holdfast.peer.PeerRefusal;
 import dev.holdfast.peer.net.SocketAddresses;
-import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.peer.Member;
 import dev.holdfast.swarm.core.world.KnownPeers;
 import java.net.InetSocketAddress;
@@ -77,7 +77,7 @@ final class PeerStatusRows {
             Optional<PeerState> state,
             Optional<KnownPeers.Peer> host,
             long nowNanos) {
-        Optional<AgentReport> report = host.map(KnownPeers.Peer::report);
+        Optional<Heartbeat> report = host.map(KnownPeers.Peer::report);
         Optional<Long> reportAgeSeconds = host.map(KnownPeers.Peer::reportedAt)
                 .map(time -> TimeUnit.NANOSECONDS.toSeconds(nowNanos - time.nanos()));
         boolean connected = state.map(PeerState::connected).orElse(false);
@@ -88,7 +88,7 @@ final class PeerStatusRows {
                 isMember,
                 connected,
                 reportAgeSeconds,
-                report.map(AgentReport::master).orElse(false),
+                report.map(Heartbeat::master).orElse(false),
                 report.flatMap(latest -> latest.swarm().state()),
                 connected ? Optional.empty() : Optional.of(failure));
     }

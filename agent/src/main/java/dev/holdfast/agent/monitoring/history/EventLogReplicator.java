@@ -4,7 +4,7 @@ import dev.holdfast.agent.monitoring.history.EventLog.SyncMessage;
 import dev.holdfast.agent.runtime.text.JsonCodec;
 import dev.holdfast.peer.PeerRefusal;
 import dev.holdfast.swarm.api.Peers;
-import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.world.KnownPeers;
@@ -62,7 +62,7 @@ final class EventLogReplicator {
         return known
                 .reportsWithin(KnownPeers.PRESENCE_TIMEOUT, HealClock.system().timestamp())
                 .stream()
-                .map(AgentReport::agent)
+                .map(Heartbeat::agent)
                 .filter(host -> !syncedHosts.contains(host))
                 .toList();
     }

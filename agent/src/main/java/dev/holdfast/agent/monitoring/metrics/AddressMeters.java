@@ -1,6 +1,6 @@
 package dev.holdfast.agent.monitoring.metrics;
 
-import dev.holdfast.agent.monitoring.status.AgentStatus;
+import dev.holdfast.agent.monitoring.status.AgentSnapshot;
 import dev.holdfast.swarm.core.address.ServiceAddress;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
@@ -9,7 +9,7 @@ import java.util.stream.Stream;
  * Meters for service VIPs: virtual IPs that follow the containers of a Swarm service with the label
  * {@code holdfast.address}.
  */
-final class AddressMeters extends SnapshotMeters<AgentStatus> {
+final class AddressMeters extends SnapshotMeters<AgentSnapshot> {
     AddressMeters() {
         gauge(
                 "holdfast.service.vip.assigned",
@@ -25,7 +25,7 @@ final class AddressMeters extends SnapshotMeters<AgentStatus> {
                 status -> rows(status, address -> address.ready().size()));
     }
 
-    private static Stream<Row> rows(AgentStatus status, ToLongFunction<ServiceAddress> value) {
+    private static Stream<Row> rows(AgentSnapshot status, ToLongFunction<ServiceAddress> value) {
         return status.serviceAddresses().stream()
                 .map(address -> row(
                         value.applyAsLong(address),

@@ -1,6 +1,6 @@
 package dev.holdfast.agent.monitoring.metrics;
 
-import dev.holdfast.agent.monitoring.status.AgentStatus;
+import dev.holdfast.agent.monitoring.status.AgentSnapshot;
 import dev.holdfast.swarm.core.finding.Finding;
 import io.micrometer.core.instrument.binder.jvm.JvmGcMetrics;
 import io.micrometer.core.instrument.binder.jvm.JvmMemoryMetrics;
@@ -24,13 +24,13 @@ import java.util.function.Supplier;
 
 /**
  * The agent's Prometheus registry, served at {@code /metrics}. Each scrape updates the meters from a single
- * {@link AgentStatus}, so that their values are consistent.
+ * {@link AgentSnapshot}, so that their values are consistent.
  */
 public final class AgentMetrics {
     /** Micrometer's meters whose exported names {@code promtool check metrics} rejects. They are not exported. */
     private static final Set<String> MISNAMED_METERS = Set.of("process.cpu.time", "system.cpu.count");
 
-    private final Supplier<Optional<AgentStatus>> source;
+    private final Supplier<Optional<AgentSnapshot>> source;
     private final Supplier<Optional<List<Finding>>> findings;
     private final List<Consumer<Scrape>> updates = new ArrayList<>();
     private final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
@@ -46,7 +46,7 @@ public final class AgentMetrics {
      */
     public AgentMetrics(
             AgentTimers timers,
-            Supplier<Optional<AgentStatus>> source,
+            Supplier<Optional<AgentSnapshot>> source,
             Supplier<Optional<List<Finding>>> findings,
             BooleanSupplier keepalivedNames) {
         this.findings = findings;
@@ -59,14 +59,14 @@ public final class AgentMetrics {
         new ProcessorMetrics().bindTo(registry);
         new FileDescriptorMetrics().bindTo(registry);
         timers.bindTo(registry);
-        updates.add(scrape -> scrape.status().map(AgentStatus::trackers).ifPresent(timers::retainChecks));
+        updates.add(scrape -> scrape.status().map(AgentSnapshot::trackers).ifPresent(timers::retainChecks));
         bind(new HealthMeters(), Optional::of);
         bind(new ProcessMeters(), Scrape::status);
         bind(new VrrpMeters(), Scrape::status);
         bind(new AddressMeters(), Scrape::status);
         bind(new TrackerAndHookMeters(), Scrape::status);
-        bind(new HealMeters(), scrape -> scrape.status().flatMap(AgentStatus::healing));
-        bind(new PeerMeters(), scrape -> scrape.status().map(AgentStatus::peers));
+        bind(new HealMeters(), scrape -> scrape.status().flatMap(AgentSnapshot::healing));
+        bind(new PeerMeters(), scrape -> scrape.status().map(AgentSnapshot::peers));
         bind(new KeepalivedExporterMeters(), scrape -> Optional.of(scrape).filter(_ -> keepalivedNames.getAsBoolean()));
     }
 

@@ -1,6 +1,6 @@
 package dev.holdfast.agent.monitoring.metrics;
 
-import dev.holdfast.agent.monitoring.status.AgentStatus;
+import dev.holdfast.agent.monitoring.status.AgentSnapshot;
 import dev.holdfast.agent.monitoring.status.HostFindings;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
@@ -31,7 +31,7 @@ final class HealthMeters extends SnapshotMeters<Scrape> {
      * Returns the findings about failing background tasks. They are the fallback when the problem tracker has no
      * current result, because they explain why.
      */
-    private static List<Finding> failedChecks(AgentStatus status) {
+    private static List<Finding> failedChecks(AgentSnapshot status) {
         return HostFindings.of(status).stream()
                 .filter(finding -> finding.code() == FindingCode.CHECK_FAILED)
                 .toList();

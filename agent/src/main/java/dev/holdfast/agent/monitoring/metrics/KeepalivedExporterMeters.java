@@ -1,7 +1,7 @@
 package dev.holdfast.agent.monitoring.metrics;
 
 import dev.holdfast.agent.failover.track.TrackerStatus;
-import dev.holdfast.agent.monitoring.status.AgentStatus;
+import dev.holdfast.agent.monitoring.status.AgentSnapshot;
 import dev.holdfast.config.TrackerKind;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
@@ -103,7 +103,7 @@ final class KeepalivedExporterMeters extends SnapshotMeters<Scrape> {
     private static Stream<InstanceStatus> instances(Scrape scrape) {
         return scrape.status().stream()
                 .flatMap(status -> status.instances().stream())
-                .map(AgentStatus.Instance::vrrp);
+                .map(AgentSnapshot.Instance::vrrp);
     }
 
     private static Tags tags(InstanceSpec spec) {

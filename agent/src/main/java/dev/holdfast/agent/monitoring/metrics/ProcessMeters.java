@@ -1,6 +1,6 @@
 package dev.holdfast.agent.monitoring.metrics;
 
-import dev.holdfast.agent.monitoring.status.AgentStatus;
+import dev.holdfast.agent.monitoring.status.AgentSnapshot;
 import dev.holdfast.agent.monitoring.status.HttpRefusal;
 import java.util.stream.Stream;
 
@@ -8,7 +8,7 @@ import java.util.stream.Stream;
  * Meters for the agent process: its version, reloads, notifications, rejected HTTP requests and dropped log
  * lines.
  */
-final class ProcessMeters extends SnapshotMeters<AgentStatus> {
+final class ProcessMeters extends SnapshotMeters<AgentSnapshot> {
     ProcessMeters() {
         gauge(
                 "holdfast.build.info",

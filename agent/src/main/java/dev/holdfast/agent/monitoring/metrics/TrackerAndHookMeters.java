@@ -2,7 +2,7 @@ package dev.holdfast.agent.monitoring.metrics;
 
 import dev.holdfast.agent.failover.notify.NotifyEvent;
 import dev.holdfast.agent.failover.track.TrackerStatus;
-import dev.holdfast.agent.monitoring.status.AgentStatus;
+import dev.holdfast.agent.monitoring.status.AgentSnapshot;
 import dev.holdfast.config.TrackerKind;
 import dev.holdfast.vrrp.policy.RiseFall;
 import io.micrometer.core.instrument.Tags;
@@ -14,7 +14,7 @@ import java.util.stream.Stream;
  * Meters for trackers (the health checks that affect VRRP priority), and for the notify hooks and the FIFO that
  * announce VRRP transitions.
  */
-final class TrackerAndHookMeters extends SnapshotMeters<AgentStatus> {
+final class TrackerAndHookMeters extends SnapshotMeters<AgentSnapshot> {
     TrackerAndHookMeters() {
         gauge(
                 "holdfast.tracker.up",
@@ -32,10 +32,10 @@ final class TrackerAndHookMeters extends SnapshotMeters<AgentStatus> {
                 status -> trackersWithResult(status)
                         .filter(tracker -> tracker.kind() == TrackerKind.FILE)
                         .map(tracker -> row(tracker.value(), "name", tracker.name())));
-        BiFunction<AgentStatus, String, Stream<Row>> runs = (status, subject) -> successAndFailureRows(
+        BiFunction<AgentSnapshot, String, Stream<Row>> runs = (status, subject) -> successAndFailureRows(
                 status.hooks().succeeded().getOrDefault(subject, 0L),
                 status.hooks().failed().getOrDefault(subject, 0L));
-        BiFunction<AgentStatus, String, Stream<Row>> dropped =
+        BiFunction<AgentSnapshot, String, Stream<Row>> dropped =
                 (status, subject) -> singleRow(status.hooks().dropped().getOrDefault(subject, 0L));
         counter(
                 "holdfast.notify.runs",
@@ -60,7 +60,7 @@ final class TrackerAndHookMeters extends SnapshotMeters<AgentStatus> {
     }
 
     /** Returns the trackers that have produced a result. */
-    static Stream<TrackerStatus> trackersWithResult(AgentStatus status) {
+    static Stream<TrackerStatus> trackersWithResult(AgentSnapshot status) {
         return status.trackers().stream().filter(tracker -> tracker.state() != RiseFall.State.UNKNOWN);
     }
 
@@ -68,13 +68,14 @@ final class TrackerAndHookMeters extends SnapshotMeters<AgentStatus> {
         return tracker.state() == RiseFall.State.UP ? 1 : 0;
     }
 
-    private static Function<AgentStatus, Stream<Row>> perInstance(BiFunction<AgentStatus, String, Stream<Row>> rows) {
+    private static Function<AgentSnapshot, Stream<Row>> perInstance(
+            BiFunction<AgentSnapshot, String, Stream<Row>> rows) {
         return status -> VrrpMeters.perInstance(
                         vrrp -> rows.apply(status, vrrp.spec().name()))
                 .apply(status);
     }
 
-    private static Function<AgentStatus, Stream<Row>> perGroup(BiFunction<AgentStatus, String, Stream<Row>> rows) {
+    private static Function<AgentSnapshot, Stream<Row>> perGroup(BiFunction<AgentSnapshot, String, Stream<Row>> rows) {
         return status -> status.vrrp().groups().stream()
                 .flatMap(group -> rows.apply(status, NotifyEvent.groupSubject(group.name()))
                         .map(row -> row.withTags(Tags.of("group", group.name()))));

@@ -1,6 +1,6 @@
 package dev.holdfast.agent.monitoring.metrics;
 
-import dev.holdfast.agent.monitoring.status.AgentStatus;
+import dev.holdfast.agent.monitoring.status.AgentSnapshot;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.status.InstanceStatus;
 import dev.holdfast.vrrp.fsm.VrrpState;
@@ -12,7 +12,7 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /** Meters for the VRRP instances and their sync groups: state, priority, advertisements and address conflicts. */
-final class VrrpMeters extends SnapshotMeters<AgentStatus> {
+final class VrrpMeters extends SnapshotMeters<AgentSnapshot> {
     VrrpMeters() {
         gauge(
                 "holdfast.vrrp.state",
@@ -74,9 +74,9 @@ final class VrrpMeters extends SnapshotMeters<AgentStatus> {
      * Applies {@code rows} to each VRRP instance, and tags the result with the instance's name. The tag is not
      * called {@code instance}, because Prometheus uses that label for the scrape target.
      */
-    static Function<AgentStatus, Stream<Row>> perInstance(Function<InstanceStatus, Stream<Row>> rows) {
+    static Function<AgentSnapshot, Stream<Row>> perInstance(Function<InstanceStatus, Stream<Row>> rows) {
         return status -> status.instances().stream()
-                .map(AgentStatus.Instance::vrrp)
+                .map(AgentSnapshot.Instance::vrrp)
                 .flatMap(vrrp -> rows.apply(vrrp)
                         .map(row -> row.withTags(
                                 Tags.of("vrrp.instance", vrrp.spec().name()))));
@@ -90,7 +90,7 @@ final class VrrpMeters extends SnapshotMeters<AgentStatus> {
         return Stream.of(new Row(tags, vrrp.state().code()));
     }
 
-    private static Stream<Row> strayRejectRows(AgentStatus status) {
+    private static Stream<Row> strayRejectRows(AgentSnapshot status) {
         Stream.Builder<Row> rows = Stream.builder();
         status.strayRejects()
                 .forEach((name, reasons) -> reasons.forEach(

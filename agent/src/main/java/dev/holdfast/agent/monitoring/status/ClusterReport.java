@@ -220,14 +220,14 @@ public record ClusterReport(
 
     /** Returns the rows of the host table. */
     @JsonProperty
-    public List<HostSummary> hosts() {
-        return HostSummary.listAll(presence());
+    public List<HostRow> hosts() {
+        return HostRow.listAll(presence());
     }
 
     /** Returns the state of the Swarm, or empty if none of the hosts is in a Swarm. */
     @JsonProperty
-    public Optional<SwarmSummary> swarm() {
-        return SwarmSummary.of(presence());
+    public Optional<SwarmOverview> swarm() {
+        return SwarmOverview.of(presence());
     }
 
     public Presence presence() {

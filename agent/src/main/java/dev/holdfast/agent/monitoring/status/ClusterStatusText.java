@@ -34,7 +34,7 @@ public final class ClusterStatusText {
                 .status()
                 .map(HostStatusText::formatServiceAddresses)
                 .orElse("");
-        Optional<SwarmSummary> swarm = report.swarm();
+        Optional<SwarmOverview> swarm = report.swarm();
         String problems =
                 verbose ? TextFormat.findings(report.problems()) : TextFormat.foldedFindings(report.problems());
         return report.summary().map(summary -> summary + "\n\n").orElse("")
@@ -62,7 +62,7 @@ public final class ClusterStatusText {
             return "The other hosts are not shown, because this agent has not connected to them yet.\n";
         }
         return "No other host has joined yet. To add one, run this on the new host: sudo holdfast join "
-                + HostSummary.addressOf(local) + "\n";
+                + HostRow.addressOf(local) + "\n";
     }
 
     private static Stream<List<String>> addressRows(List<Agent> agents, Clock clock) {
@@ -85,7 +85,7 @@ public final class ClusterStatusText {
         return members.stream().map(Member::host).collect(Collectors.joining(separator));
     }
 
-    private static String formatHosts(List<HostSummary> hosts, boolean inSwarm) {
+    private static String formatHosts(List<HostRow> hosts, boolean inSwarm) {
         List<String> headers = new ArrayList<>(List.of("HOST", "ADDRESS", "VRRP"));
         if (inSwarm) {
             headers.addAll(List.of("ROLE", "STATUS", "AVAILABILITY"));
@@ -96,10 +96,9 @@ public final class ClusterStatusText {
         return TextFormat.table(headers, hosts.stream().map(host -> hostRow(host, inSwarm, headers.size())));
     }
 
-    private static List<String> hostRow(HostSummary host, boolean inSwarm, int columns) {
-        String vrrp = host.condition() == HostSummary.Condition.ONLINE
-                ? host.vrrp().orElse(EMPTY_CELL)
-                : words(host.condition());
+    private static List<String> hostRow(HostRow host, boolean inSwarm, int columns) {
+        String vrrp =
+                host.condition() == HostRow.Condition.ONLINE ? host.vrrp().orElse(EMPTY_CELL) : words(host.condition());
         List<String> cells = new ArrayList<>(List.of(host.name(), host.address(), vrrp));
         if (inSwarm) {
             cells.addAll(List.of(cell(host.role()), cell(host.nodeState()), cell(host.availability())));
@@ -108,11 +107,11 @@ public final class ClusterStatusText {
         return cells.subList(0, columns);
     }
 
-    private static String formatDetails(HostSummary host) {
+    private static String formatDetails(HostRow host) {
         return Stream.concat(host.details().stream(), host.hold().stream()).collect(Collectors.joining("; "));
     }
 
-    private static String formatSwarm(SwarmSummary swarm) {
+    private static String formatSwarm(SwarmOverview swarm) {
         String state = swarm.leader()
                 .map(leader -> "leader " + leader)
                 .orElse(swarm.description() + " (for details, run: holdfast status " + swarm.source() + ")");

@@ -49,7 +49,7 @@ final class HealText {
 
         swarm.membership().leader().ifPresent(leader -> text.append("Leader: " + leader + "\n"));
         text.append(lines(swarm.membership().managers(), manager -> "Manager: " + formatManager(manager)));
-        SwarmSummary.faultTolerance(Stream.of(swarm)).ifPresent(spare -> text.append(formatFaultTolerance(spare)));
+        SwarmOverview.faultTolerance(Stream.of(swarm)).ifPresent(spare -> text.append(formatFaultTolerance(spare)));
         report.repairs()
                 .ifPresent(repairs -> text.append(prefixIfPresent("Repairs:\n", formatRulePlans(repairs, clock))));
 

@@ -35,7 +35,7 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * Derives this host's problems ({@link Finding}s) from its {@link AgentStatus}: VRRP faults, rejected advertisements,
+ * Derives this host's problems ({@link Finding}s) from its {@link AgentSnapshot}: VRRP faults, rejected advertisements,
  * configuration errors, failing hooks and alerts, and the self-healing findings about the Swarm.
  * {@link ClusterFindings} adds the problems that involve several hosts.
  */
@@ -69,15 +69,15 @@ public final class HostFindings {
             WarningReason.SECRET_READABLE,
             WarningReason.USER_MISSING);
 
-    private final AgentStatus status;
+    private final AgentSnapshot status;
     private final List<Finding> problems = new ArrayList<>();
 
-    private HostFindings(AgentStatus status) {
+    private HostFindings(AgentSnapshot status) {
         this.status = status;
     }
 
     /** Returns this host's problems, the most severe first. */
-    public static List<Finding> of(AgentStatus status) {
+    public static List<Finding> of(AgentSnapshot status) {
         return new HostFindings(status).collect();
     }
 
@@ -123,7 +123,7 @@ public final class HostFindings {
         });
     }
 
-    private void checkProcess(AgentStatus.ProcessCounters process) {
+    private void checkProcess(AgentSnapshot.ProcessCounters process) {
         for (String task : process.failingTasks()) {
             String title = "A background task of Holdfast is failing on " + status.node();
             add(FindingCode.CHECK_FAILED, task, title, "The agent keeps retrying the task " + task + ".");
@@ -305,7 +305,7 @@ public final class HostFindings {
                 addresses.stream().map(vip -> vip.address().toString()).toList());
     }
 
-    private void checkConfiguration(AgentStatus.Configuration configuration) {
+    private void checkConfiguration(AgentSnapshot.Configuration configuration) {
         if (configuration.reloadError().isPresent()) {
             String title = "The configuration file on " + status.node() + " was rejected";
             String detail =

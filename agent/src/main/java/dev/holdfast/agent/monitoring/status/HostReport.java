@@ -49,7 +49,7 @@ public record HostReport(
         List<SettingStatus> settings,
         boolean maintenance,
         boolean linkDown,
-        Optional<AgentStatus.ProcessCounters> process,
+        Optional<AgentSnapshot.ProcessCounters> process,
         @JsonUnwrapped Network network) {
 
     /** The configuration in use. Its serious warnings are findings, and {@code holdfast check} prints all. */
@@ -64,7 +64,7 @@ public record HostReport(
     public record Network(List<String> addresses, Map<String, List<String>> interfaces) {}
 
     /** Creates this host's report from a snapshot of its agent. */
-    public static HostReport of(AgentStatus status, Network network) {
+    public static HostReport of(AgentSnapshot status, Network network) {
         List<Finding> problems = RootCauses.group(HostFindings.of(status));
         return new HostReport(
                 status.node(),

@@ -173,7 +173,7 @@ public record InstanceReport(
         }
     }
 
-    static InstanceReport of(AgentStatus.Instance instance) {
+    static InstanceReport of(AgentSnapshot.Instance instance) {
         InstanceStatus vrrp = instance.vrrp();
         return new InstanceReport(
                 vrrp.spec().name(),

@@ -28,7 +28,7 @@ public record VrrpReport(
     /** A group of instances, named in {@code members}, that change their state together. */
     public record SyncGroup(String name, VrrpState state, Instant since, List<String> members) {}
 
-    static VrrpReport of(AgentStatus status) {
+    static VrrpReport of(AgentSnapshot status) {
         List<InstanceReport> instances =
                 status.instances().stream().map(InstanceReport::of).toList();
         List<SyncGroup> groups = status.vrrp().groups().stream()

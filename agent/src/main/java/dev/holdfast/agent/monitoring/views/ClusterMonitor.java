@@ -6,7 +6,7 @@ import dev.holdfast.agent.monitoring.history.HistoryRecorder;
 import dev.holdfast.agent.monitoring.problems.ProblemTracker;
 import dev.holdfast.agent.monitoring.problems.Problems;
 import dev.holdfast.agent.monitoring.problems.Transition;
-import dev.holdfast.agent.monitoring.status.AgentStatus;
+import dev.holdfast.agent.monitoring.status.AgentSnapshot;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
 import dev.holdfast.agent.monitoring.status.HostFindings;
 import dev.holdfast.agent.monitoring.status.PlannedWork;
@@ -77,7 +77,7 @@ public final class ClusterMonitor {
     }
 
     /** Runs one scheduled step. While everything is healthy and stable, the other hosts are polled less often. */
-    private void poll(AgentStatus status) {
+    private void poll(AgentSnapshot status) {
         history.recordRepairs(status.healing().map(healing -> healing.round().world()));
         boolean healthy = status.peers().agents().stream()
                         .filter(peer -> peer.name().isPresent())
@@ -116,11 +116,11 @@ public final class ClusterMonitor {
      * are left out, because they change constantly.
      */
     private record Outline(List<Finding> findings, List<List<?>> routers, List<List<?>> peers, PlannedWork planned) {
-        static Outline of(AgentStatus status) {
+        static Outline of(AgentSnapshot status) {
             return new Outline(
                     HostFindings.of(status),
                     Stream.concat(
-                                    status.instances().stream().map(AgentStatus.Instance::vrrp),
+                                    status.instances().stream().map(AgentSnapshot.Instance::vrrp),
                                     status.serviceRouters().stream())
                             .<List<?>>map(router ->
                                     List.of(router.state(), router.masterAddress(), router.effectivePriority()))

@@ -1,7 +1,7 @@
 package dev.holdfast.agent.monitoring.views;
 
 import dev.holdfast.agent.cluster.peers.PeersStatus;
-import dev.holdfast.agent.monitoring.status.AgentStatus;
+import dev.holdfast.agent.monitoring.status.AgentSnapshot;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
 import dev.holdfast.agent.monitoring.status.HostReport;
 import dev.holdfast.agent.monitoring.status.ReportCodec;
@@ -38,7 +38,7 @@ import java.util.stream.Stream;
  */
 public final class StatusService {
 
-    private final Supplier<Optional<AgentStatus>> snapshots;
+    private final Supplier<Optional<AgentSnapshot>> snapshots;
     private final Supplier<HoldfastConfig> config;
     private final Supplier<MemberList> members;
 
@@ -50,7 +50,7 @@ public final class StatusService {
      * @param snapshots supplies this agent's status, or empty if its event loop does not respond
      */
     public StatusService(
-            Supplier<Optional<AgentStatus>> snapshots,
+            Supplier<Optional<AgentSnapshot>> snapshots,
             Supplier<HoldfastConfig> config,
             Supplier<Peers> peers,
             Supplier<MemberList> members) {
@@ -62,7 +62,7 @@ public final class StatusService {
     }
 
     /** Returns this agent's status, or empty if its event loop does not respond. */
-    public Optional<AgentStatus> snapshot() {
+    public Optional<AgentSnapshot> snapshot() {
         return snapshots.get();
     }
 
@@ -73,7 +73,7 @@ public final class StatusService {
 
     /** Polls all hosts, which may take seconds. Returns empty if this host's event loop does not respond. */
     Optional<ClusterReport> collect() {
-        Optional<AgentStatus> status = snapshot();
+        Optional<AgentSnapshot> status = snapshot();
         if (status.isEmpty()) {
             return Optional.empty();
         }
@@ -94,7 +94,7 @@ public final class StatusService {
      * peer that is only a stale entry in the Swarm's node list (see {@link StaleNodes}) is left out, so that it is not
      * reported as a failed host.
      */
-    private List<PeersStatus.Peer> expectedPeers(AgentStatus status) {
+    private List<PeersStatus.Peer> expectedPeers(AgentSnapshot status) {
         List<PeersStatus.Peer> known = status.peers().agents();
         Stream<PeersStatus.Peer> unknown = config.get().vrrp().nodes().stream()
                 .filter(name -> status.peers().enabled()
@@ -122,7 +122,7 @@ public final class StatusService {
         return new PeerReply.Status(new PeerReply.Document(json), Instant.now().getEpochSecond());
     }
 
-    private HostReport toReport(AgentStatus status) {
+    private HostReport toReport(AgentSnapshot status) {
         List<InetAddress> ownAddresses = ownAddresses();
         // Strip the IPv6 scope ID: it names a local interface, which is meaningless on another host.
         List<String> addresses = ownAddresses.stream()

@@ -12,7 +12,7 @@ import dev.holdfast.agent.monitoring.status.ReportCodec;
 import dev.holdfast.agent.runtime.text.JsonCodec;
 import dev.holdfast.peer.RefusalLog.RefusalCounters;
 import dev.holdfast.swarm.api.JoinTokens;
-import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.plan.Operation;
@@ -210,7 +210,7 @@ class NewerVersionTest {
         JsonNode message = goldenRequest("Report");
         message.withObject("/body/report/healing").put("blocker", UNKNOWN).put("intent", UNKNOWN);
 
-        AgentReport.Healing healing = ((PeerRequest.Report) PeerCodec.decodeRequest(message.toString()))
+        Heartbeat.Healing healing = ((PeerRequest.Report) PeerCodec.decodeRequest(message.toString()))
                 .report()
                 .healing();
 
@@ -246,7 +246,7 @@ class NewerVersionTest {
 
         assertThat(reports.snapshot())
                 .map(KnownPeers.Peer::report)
-                .containsExactly(AgentReport.notUnderstood("cube02"), AgentReport.notUnderstood("cube03"));
+                .containsExactly(Heartbeat.notUnderstood("cube02"), Heartbeat.notUnderstood("cube03"));
     }
 
     private static JsonNode goldenRequest(String type) throws IOException {

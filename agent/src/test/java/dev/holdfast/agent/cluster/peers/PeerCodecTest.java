@@ -20,11 +20,11 @@ import dev.holdfast.swarm.core.cluster.SharedVolume;
 import dev.holdfast.swarm.core.cluster.SwarmInventory;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.RecoveryPolicy;
-import dev.holdfast.swarm.core.gate.AgentReportFactory;
+import dev.holdfast.swarm.core.gate.HeartbeatFactory;
 import dev.holdfast.swarm.core.peer.AddressReport;
-import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.peer.ForceReport;
 import dev.holdfast.swarm.core.peer.ForeignForce;
+import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.peer.StateVersion;
@@ -56,7 +56,7 @@ class PeerCodecTest {
 
     /** The fully populated samples, and a request whose optional components are empty. */
     static Stream<PeerRequest> requests() {
-        PeerRequest emptyReport = new PeerRequest.Report(AgentReportFactory.withoutSwarm("b", false));
+        PeerRequest emptyReport = new PeerRequest.Report(HeartbeatFactory.withoutSwarm("b", false));
         return Stream.concat(SampleMessages.requests().stream(), Stream.of(emptyReport));
     }
 
@@ -235,8 +235,8 @@ class PeerCodecTest {
     }
 
     /** Fills every collection to or beyond its limit. The records truncate the excess. */
-    private static AgentReport largestReport(String name, String address) {
-        var swarm = new AgentReport.SwarmStatus(
+    private static Heartbeat largestReport(String name, String address) {
+        var swarm = new Heartbeat.SwarmStatus(
                 Optional.of(SwarmState.NO_LEADER),
                 /* stateMillis= */ 1,
                 Optional.of(name),
@@ -245,17 +245,17 @@ class PeerCodecTest {
                 Optional.of(name),
                 new StateVersion(2, 34_567),
                 /* lastLogIndex= */ 0);
-        Map<String, DataLocation> services = IntStream.range(0, AgentReport.Containers.MAX_SERVICES)
+        Map<String, DataLocation> services = IntStream.range(0, Heartbeat.Containers.MAX_SERVICES)
                 .mapToObj("%025d"::formatted)
                 .collect(Collectors.toMap(id -> id, _ -> DataLocation.SHARED));
         Set<SharedVolume> shared = services.keySet().stream()
                 .map(id -> new SharedVolume(id, Optional.of("0123456789ab")))
                 .collect(Collectors.toSet());
-        var containers = new AgentReport.Containers(
+        var containers = new Heartbeat.Containers(
                 Optional.of(services.keySet()), Optional.of(services), shared, services.keySet());
         var change = new DroppedChange(DroppedChange.Kind.SERVICE, name, DroppedChange.ChangeType.CREATED);
         var superseded = new ForceReport.Superseded(name, true, Optional.of(1000), Collections.nCopies(1000, change));
-        var healing = new AgentReport.Healing(
+        var healing = new Heartbeat.Healing(
                 RecoveryPolicy.GUARDED,
                 Optional.of(Action.FORCE),
                 Optional.of(Reason.AUTOLOCK),
@@ -263,7 +263,7 @@ class PeerCodecTest {
                 new ForceReport(Optional.of(1), /* recovering= */ false, Optional.of(superseded)),
                 Set.of(),
                 /* needsRestart= */ false);
-        return new AgentReport(
+        return new Heartbeat(
                 name, /* master= */ false, swarm, containers, healing, largestAddressReport(name, address));
     }
 

@@ -13,7 +13,7 @@ import dev.holdfast.swarm.api.PeerRequestHandler;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.peer.AddressReport;
-import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.peer.Member;
 import dev.holdfast.swarm.core.peer.MemberList;
 import dev.holdfast.swarm.core.peer.PeerReply;
@@ -78,11 +78,11 @@ class PeerMessengerTest {
         messengers.values().forEach(PeerMessenger::close);
     }
 
-    private static AgentReport report(String name) {
-        return new AgentReport(
+    private static Heartbeat report(String name) {
+        return new Heartbeat(
                 name,
                 /* master= */ name.equals("a"),
-                new AgentReport.SwarmStatus(
+                new Heartbeat.SwarmStatus(
                         Optional.of(SwarmState.NO_LEADER),
                         /* stateMillis= */ 5,
                         Optional.of("node-" + name),
@@ -91,8 +91,8 @@ class PeerMessengerTest {
                         /* leaderId= */ Optional.empty(),
                         StateVersion.INITIAL,
                         /* lastLogIndex= */ 0),
-                AgentReport.Containers.EMPTY,
-                AgentReport.Healing.INITIAL,
+                Heartbeat.Containers.EMPTY,
+                Heartbeat.Healing.INITIAL,
                 AddressReport.EMPTY);
     }
 

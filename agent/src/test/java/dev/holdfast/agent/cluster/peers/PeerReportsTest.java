@@ -2,7 +2,7 @@ package dev.holdfast.agent.cluster.peers;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.swarm.core.gate.AgentReportFactory;
+import dev.holdfast.swarm.core.gate.HeartbeatFactory;
 import dev.holdfast.swarm.core.world.KnownPeers;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -22,12 +22,12 @@ class PeerReportsTest {
     void evictsUnexpectedAgentsWhenFull() {
         PeerReports reports = new PeerReports();
         for (int i = 0; i < 2 * PeerReports.MAX_AGENTS; i++) {
-            reports.recordReport(AgentReportFactory.withoutSwarm("invented" + i, /* master= */ false));
+            reports.recordReport(HeartbeatFactory.withoutSwarm("invented" + i, /* master= */ false));
         }
         assertThat(reports.snapshot()).hasSize(PeerReports.MAX_AGENTS);
 
         reports.evictUnexpectedIfFull(Set.of("b"));
-        reports.recordReport(AgentReportFactory.withoutSwarm("b", /* master= */ false));
+        reports.recordReport(HeartbeatFactory.withoutSwarm("b", /* master= */ false));
         assertThat(reports.snapshot()).extracting(KnownPeers.Peer::name).containsExactly("b");
     }
 }

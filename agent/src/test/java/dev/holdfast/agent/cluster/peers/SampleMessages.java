@@ -11,11 +11,11 @@ import dev.holdfast.swarm.core.cluster.SwarmInventory;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.peer.AddressReport;
-import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.peer.AllowedAddress;
 import dev.holdfast.swarm.core.peer.ClusterSetting;
 import dev.holdfast.swarm.core.peer.ForceReport;
 import dev.holdfast.swarm.core.peer.ForeignForce;
+import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.peer.HypotheticalLoss;
 import dev.holdfast.swarm.core.peer.Member;
 import dev.holdfast.swarm.core.peer.MemberList;
@@ -103,8 +103,8 @@ final class SampleMessages {
                         Optional.of("it would start locked")));
     }
 
-    static AgentReport report() {
-        var swarm = new AgentReport.SwarmStatus(
+    static Heartbeat report() {
+        var swarm = new Heartbeat.SwarmStatus(
                 Optional.of(SwarmState.NO_LEADER),
                 /* stateMillis= */ 45_000,
                 Optional.of("node-1"),
@@ -113,19 +113,19 @@ final class SampleMessages {
                 /* leaderId= */ Optional.of("node-2"),
                 new StateVersion(/* epoch= */ 2, /* index= */ 34_567),
                 /* lastLogIndex= */ 34_570);
-        var containers = new AgentReport.Containers(
+        var containers = new Heartbeat.Containers(
                 Optional.of(Set.of("service-id")),
                 Optional.of(Map.of("service-id", DataLocation.SHARED)),
                 Set.of(new SharedVolume("service-id", Optional.of("0123456789ab"))),
                 Set.of("task-id"));
-        return new AgentReport("cube01", /* master= */ true, swarm, containers, healing(), addressReport());
+        return new Heartbeat("cube01", /* master= */ true, swarm, containers, healing(), addressReport());
     }
 
-    private static AgentReport.Healing healing() {
+    private static Heartbeat.Healing healing() {
         var change = new DroppedChange(DroppedChange.Kind.SERVICE, "web", DroppedChange.ChangeType.CREATED);
         var superseded = new ForceReport.Superseded(
                 "cube03", /* quorumHadLeader= */ true, /* droppedCount= */ Optional.of(1), List.of(change));
-        return new AgentReport.Healing(
+        return new Heartbeat.Healing(
                 RecoveryPolicy.MANUAL,
                 Optional.of(Action.FORCE),
                 Optional.of(Reason.AUTOLOCK),

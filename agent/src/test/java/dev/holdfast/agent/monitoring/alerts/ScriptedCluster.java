@@ -12,7 +12,7 @@ import dev.holdfast.agent.monitoring.history.Event;
 import dev.holdfast.agent.monitoring.history.SimulatedHistory;
 import dev.holdfast.agent.monitoring.problems.ProblemTracker;
 import dev.holdfast.agent.monitoring.problems.Problems;
-import dev.holdfast.agent.monitoring.status.AgentStatus;
+import dev.holdfast.agent.monitoring.status.AgentSnapshot;
 import dev.holdfast.agent.monitoring.status.AlertStatus;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
 import dev.holdfast.agent.monitoring.status.HostReport;
@@ -28,11 +28,11 @@ import dev.holdfast.swarm.core.config.HealConfig;
 import dev.holdfast.swarm.core.config.SwarmConfig;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
-import dev.holdfast.swarm.core.gate.AgentReportFactory;
 import dev.holdfast.swarm.core.gate.Gate;
+import dev.holdfast.swarm.core.gate.HeartbeatFactory;
 import dev.holdfast.swarm.core.gate.Round;
 import dev.holdfast.swarm.core.peer.AddressReport;
-import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.peer.Member;
 import dev.holdfast.swarm.core.peer.MemberList;
 import dev.holdfast.swarm.core.plan.Action;
@@ -388,7 +388,7 @@ public final class ScriptedCluster {
                 absence = Optional.empty();
             }
             others().filter(this::reaches).forEach(other -> {
-                AgentReport latest = AgentReportFactory.create(other.name(), other.world);
+                Heartbeat latest = HeartbeatFactory.create(other.name(), other.world);
                 heard.merge(other.name(), KnownPeers.Peer.of(latest, now), (peer, _) -> peer.withReport(latest, now));
             });
             Map<InetAddress, String> names =
@@ -537,7 +537,7 @@ public final class ScriptedCluster {
                     .ifPresent(value -> apply(new Observation.QueryCompleted<>(query, (T) value, now, now)));
         }
 
-        private AgentStatus.Instance instance() {
+        private AgentSnapshot.Instance instance() {
             List<String> faults = isFit()
                     ? List.of()
                     : List.of(
@@ -549,7 +549,7 @@ public final class ScriptedCluster {
                     -EffectivePriority.TrackerState.MAX_WEIGHT,
                     -EffectivePriority.TrackerState.MAX_WEIGHT,
                     false);
-            return new AgentStatus.Instance(
+            return new AgentSnapshot.Instance(
                     new InstanceStatus(
                             spec,
                             state,
@@ -581,10 +581,10 @@ public final class ScriptedCluster {
 
         private void checkHost() {
             others().filter(this::reaches).forEach(other -> history.syncWith(other.history));
-            AgentStatus status = new AgentStatus(
+            AgentSnapshot status = new AgentSnapshot(
                     name(),
                     "1.0.0",
-                    new AgentStatus.Configuration("/etc/holdfast/holdfast.conf", List.of(), Optional.empty()),
+                    new AgentSnapshot.Configuration("/etc/holdfast/holdfast.conf", List.of(), Optional.empty()),
                     List.of(instance()),
                     new EngineStatus(List.of(), Optional.empty()),
                     Map.of(),
@@ -603,7 +603,7 @@ public final class ScriptedCluster {
                     new AlertStatus(List.of(RECEIVER), 0, 0, Map.of()),
                     List.of(),
                     plannedWork(),
-                    new AgentStatus.ProcessCounters(0, 0, 0, 0, true, Map.of(), List.of()),
+                    new AgentSnapshot.ProcessCounters(0, 0, 0, 0, true, Map.of(), List.of()),
                     List.of());
             report = HostReport.of(
                     status,

@@ -2,7 +2,7 @@ package dev.holdfast.agent.monitoring.metrics;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.agent.monitoring.status.AgentStatus;
+import dev.holdfast.agent.monitoring.status.AgentSnapshot;
 import dev.holdfast.agent.monitoring.status.HostReport;
 import dev.holdfast.agent.monitoring.status.ReportCodec;
 import dev.holdfast.agent.runtime.text.JsonCodec;
@@ -20,9 +20,9 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Tests the Prometheus output. The expected values are the arbitrary counters of {@link SampleAgentStatus}. */
+/** Tests the Prometheus output. The expected values are the arbitrary counters of {@link SampleAgentSnapshot}. */
 class AgentMetricsTest {
-    private static final AgentStatus STATUS = SampleAgentStatus.withoutLeader();
+    private static final AgentSnapshot STATUS = SampleAgentSnapshot.withoutLeader();
 
     @Test
     void exportsTheDocumentedNamesAndLabels() {
@@ -130,7 +130,7 @@ class AgentMetricsTest {
 
     @Test
     void removesAndRestoresMetersWithTheirSource() {
-        AtomicReference<AgentStatus> currentStatus = new AtomicReference<>(STATUS);
+        AtomicReference<AgentSnapshot> currentStatus = new AtomicReference<>(STATUS);
         AgentMetrics metrics = new AgentMetrics(
                 new AgentTimers(), () -> Optional.ofNullable(currentStatus.get()), Optional::empty, () -> false);
         List<String> first = holdfastSamples(metrics);
@@ -213,7 +213,7 @@ class AgentMetricsTest {
     @Test
     void roundTripsReportThroughFullAndBriefJson() throws IOException {
         HostReport report = HostReport.of(
-                SampleAgentStatus.withAllMetrics(), new HostReport.Network(List.of("10.0.0.1"), Map.of()));
+                SampleAgentSnapshot.withAllMetrics(), new HostReport.Network(List.of("10.0.0.1"), Map.of()));
         assertThat(JsonCodec.read(JsonCodec.write(report), HostReport.class)).isEqualTo(report);
         assertThat(ReportCodec.readPeerReport("b", ReportCodec.writeBrief(report))
                         .vrrp()
@@ -223,7 +223,7 @@ class AgentMetricsTest {
                 .isEqualTo(report.vrrp().instances().getFirst().trackers());
     }
 
-    private static String scrape(Optional<AgentStatus> status, boolean keepalivedNames) {
+    private static String scrape(Optional<AgentSnapshot> status, boolean keepalivedNames) {
         return new AgentMetrics(new AgentTimers(), () -> status, Optional::empty, () -> keepalivedNames).scrape();
     }
 }

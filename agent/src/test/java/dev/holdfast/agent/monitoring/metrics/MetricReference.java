@@ -24,7 +24,7 @@ public final class MetricReference {
     public static String table(String prefix) {
         String scrape = new AgentMetrics(
                         sampleTimers(),
-                        () -> Optional.of(SampleAgentStatus.withAllMetrics()),
+                        () -> Optional.of(SampleAgentSnapshot.withAllMetrics()),
                         Optional::empty,
                         () -> true)
                 .scrape();

@@ -50,7 +50,7 @@ class ClusterOverviewTest {
 
         List<String> running = new ArrayList<>();
         for (int second = 0; second < 150; second++) {
-            cube03.status().swarm().flatMap(SwarmSummary::recovery).stream()
+            cube03.status().swarm().flatMap(SwarmOverview::recovery).stream()
                     .flatMap(recovery -> recovery.steps().stream())
                     .filter(step -> step.state() == RecoveryReport.State.RUNNING)
                     .map(RecoveryReport.Step::title)

@@ -48,10 +48,10 @@ class HostFindingsTest {
                 WarningReason.SCRIPT_FORCES_SWARM, new Position("h.conf", 7), "notify", "forces a Swarm");
         ConfigWarning harmlessWarning =
                 ConfigWarning.of(WarningReason.NOT_CARRIED_OVER, new Position("h.conf", 1), "router_id", "a label");
-        var configuration = new AgentStatus.Configuration(
+        var configuration = new AgentSnapshot.Configuration(
                 "h.conf", List.of(harmlessWarning, problemWarning), Optional.of("h.conf:3: priority = 300"));
         var failingHook = new HookCounters.Totals.Failing("VI_1", "hook /x for MASTER failed: exit status 1");
-        AgentStatus status = status(configuration, List.of(failingHook), /* httpOpen= */ false, Optional.empty());
+        AgentSnapshot status = status(configuration, List.of(failingHook), /* httpOpen= */ false, Optional.empty());
 
         assertThat(HostFindings.of(status))
                 .extracting(Finding::code)
@@ -117,10 +117,10 @@ class HostFindingsTest {
 
     @Test
     void advisesOnTokenBeforeFirewallWhenHostsWithDifferentTokensBothOwnTheVip() {
-        var configuration =
-                new AgentStatus.Configuration("h.conf", /* warnings= */ List.of(), /* reloadError= */ Optional.empty());
+        var configuration = new AgentSnapshot.Configuration(
+                "h.conf", /* warnings= */ List.of(), /* reloadError= */ Optional.empty());
         var peers = new PeersStatus(true, "", 0, List.of(), Map.of(), Map.of("wrong-token", 8L), Map.of(), false);
-        var instance = new AgentStatus.Instance(masterThatRejects(RejectReason.HMAC_BAD), /* trackers= */ List.of());
+        var instance = new AgentSnapshot.Instance(masterThatRejects(RejectReason.HMAC_BAD), /* trackers= */ List.of());
 
         List<Finding> findings = HostFindings.of(
                 status(configuration, /* failingHooks= */ List.of(), true, Optional.empty(), List.of(instance), peers));
@@ -171,27 +171,27 @@ class HostFindingsTest {
 
     /** Returns the findings of host "a" when nothing but the Swarm can be wrong. */
     private static List<Finding> findings(Optional<HealerStatus> healing) {
-        var configuration =
-                new AgentStatus.Configuration("h.conf", /* warnings= */ List.of(), /* reloadError= */ Optional.empty());
+        var configuration = new AgentSnapshot.Configuration(
+                "h.conf", /* warnings= */ List.of(), /* reloadError= */ Optional.empty());
         return HostFindings.of(status(configuration, /* failingHooks= */ List.of(), /* httpOpen= */ true, healing));
     }
 
-    private static AgentStatus status(
-            AgentStatus.Configuration configuration,
+    private static AgentSnapshot status(
+            AgentSnapshot.Configuration configuration,
             List<HookCounters.Totals.Failing> failingHooks,
             boolean httpOpen,
             Optional<HealerStatus> swarm) {
         return status(configuration, failingHooks, httpOpen, swarm, /* instances= */ List.of(), PeersStatus.OFF);
     }
 
-    private static AgentStatus status(
-            AgentStatus.Configuration configuration,
+    private static AgentSnapshot status(
+            AgentSnapshot.Configuration configuration,
             List<HookCounters.Totals.Failing> failingHooks,
             boolean httpOpen,
             Optional<HealerStatus> swarm,
-            List<AgentStatus.Instance> instances,
+            List<AgentSnapshot.Instance> instances,
             PeersStatus peers) {
-        return new AgentStatus(
+        return new AgentSnapshot(
                 "a",
                 "1",
                 configuration,
@@ -206,7 +206,7 @@ class HostFindingsTest {
                 AlertStatus.OFF,
                 /* settings= */ List.of(),
                 new PlannedWork(/* inMaintenance= */ false, /* members= */ List.of(), /* absent= */ Set.of()),
-                new AgentStatus.ProcessCounters(
+                new AgentSnapshot.ProcessCounters(
                         /* reloads= */ 0,
                         /* reloadsRefused= */ 0,
                         /* logLinesDropped= */ 0,

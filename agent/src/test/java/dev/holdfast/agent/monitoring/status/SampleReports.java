@@ -55,7 +55,7 @@ final class SampleReports {
                         SettingKey.POLICY, "guarded", /* inFile= */ true, /* overridesCluster= */ true)),
                 /* maintenance= */ true,
                 /* linkDown= */ false,
-                Optional.of(new AgentStatus.ProcessCounters(
+                Optional.of(new AgentSnapshot.ProcessCounters(
                         /* reloads= */ 1,
                         /* reloadsRefused= */ 2,
                         /* logLinesDropped= */ 3,

@@ -28,8 +28,8 @@ import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.finding.Findings;
 import dev.holdfast.swarm.core.finding.RootCauses;
-import dev.holdfast.swarm.core.gate.AgentReportFactory;
 import dev.holdfast.swarm.core.gate.Gate;
+import dev.holdfast.swarm.core.gate.HeartbeatFactory;
 import dev.holdfast.swarm.core.gate.Round;
 import dev.holdfast.swarm.core.peer.Member;
 import dev.holdfast.swarm.core.world.KnownPeers;
@@ -444,7 +444,7 @@ class SwarmLeftoversTest {
             world = onHost;
             return;
         }
-        var peer = KnownPeers.Peer.of(AgentReportFactory.create("h2", onHost), world.now());
+        var peer = KnownPeers.Peer.of(HeartbeatFactory.create("h2", onHost), world.now());
         world = world.update(new Observation.Tick(
                 world.now(), new KnownPeers(false, 2, List.of(peer), Set.of("h1", "h2"), Map.of())));
     }

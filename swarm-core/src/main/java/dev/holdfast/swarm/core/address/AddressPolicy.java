@@ -7,7 +7,7 @@ import dev.holdfast.swarm.core.peer.AddressReport.Claim;
 import dev.holdfast.swarm.core.peer.AddressReport.ElectionRole;
 import dev.holdfast.swarm.core.peer.AddressReport.Kind;
 import dev.holdfast.swarm.core.peer.AddressReport.Router;
-import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.recovery.RejoinGossipRule;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.AddressTracking;
@@ -287,7 +287,7 @@ public final class AddressPolicy {
      */
     private Optional<Verdict> rateByGossip(Router router) {
         List<Integer> clusterPorts = ports.clusterPorts().orElse(List.of());
-        Optional<AgentReport> recoveringManager = RejoinGossipRule.findRecoveringManagerMissingFromGossip(world);
+        Optional<Heartbeat> recoveringManager = RejoinGossipRule.findRecoveringManagerMissingFromGossip(world);
         if (recoveringManager.isEmpty() || router.kind() != Kind.CONFIGURED || clusterPorts.isEmpty()) {
             return Optional.empty();
         }

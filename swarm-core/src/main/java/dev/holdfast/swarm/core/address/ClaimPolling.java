@@ -3,7 +3,7 @@ package dev.holdfast.swarm.core.address;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.peer.AddressReport;
 import dev.holdfast.swarm.core.peer.AddressReport.Kind;
-import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.KnownPeers;
@@ -82,7 +82,7 @@ final class ClaimPolling {
     private static List<PollRequest> stopNotifications(World world) {
         List<PollRequest> requests = new ArrayList<>();
         List<SwarmTask> stoppingTasks = AddressClaims.findStoppingTasks(world);
-        for (AgentReport agent : world.peerReports(KnownPeers.PRESENCE_TIMEOUT)) {
+        for (Heartbeat agent : world.peerReports(KnownPeers.PRESENCE_TIMEOUT)) {
             List<String> taskIds = stoppingTasks.stream()
                     .filter(task -> task.nodeId().equals(agent.nodeId()))
                     .map(SwarmTask::id)

@@ -11,7 +11,7 @@ import dev.holdfast.swarm.core.peer.AddressReport;
 import dev.holdfast.swarm.core.peer.AddressReport.ClientPaths;
 import dev.holdfast.swarm.core.peer.AddressReport.Kind;
 import dev.holdfast.swarm.core.peer.AddressReport.UpdatingPort;
-import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.world.KnownPeers;
 import dev.holdfast.swarm.core.world.Measurements;
 import dev.holdfast.swarm.core.world.World;
@@ -40,13 +40,13 @@ final class ServicePorts {
         if (world.workload().isPresent()) {
             return Optional.of(read(world, world.workload().get()));
         }
-        List<AgentReport> peers = world.peerReports(KnownPeers.PRESENCE_TIMEOUT);
-        return firstReported(peers.stream().filter(AgentReport::seesLeader))
+        List<Heartbeat> peers = world.peerReports(KnownPeers.PRESENCE_TIMEOUT);
+        return firstReported(peers.stream().filter(Heartbeat::seesLeader))
                 .or(world.addressTracking().report()::paths)
                 .or(() -> firstReported(peers.stream()));
     }
 
-    private static Optional<ClientPaths> firstReported(Stream<AgentReport> peers) {
+    private static Optional<ClientPaths> firstReported(Stream<Heartbeat> peers) {
         return peers.flatMap(peer -> peer.serving().paths().stream()).findFirst();
     }
 

@@ -3,7 +3,7 @@ package dev.holdfast.swarm.core.data;
 import dev.holdfast.swarm.core.cluster.Excerpt;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmService;
-import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.KnownPeers;
 import dev.holdfast.swarm.core.world.PollRequest;
@@ -140,7 +140,7 @@ public record Outage(
         // A reachable node that does not report its services is assumed to run what it ran under the last leader.
         Set<String> nodesWithoutReport = new HashSet<>(survivors.reachableNodeIds());
         nodesWithoutReport.removeAll(survivors.runningServicesByNode().keySet());
-        for (AgentReport report : world.peerReports(KnownPeers.PRESENCE_TIMEOUT)) {
+        for (Heartbeat report : world.peerReports(KnownPeers.PRESENCE_TIMEOUT)) {
             Optional<Set<String>> services = report.containers().runningServices();
             if (services.isPresent()) {
                 reportedServices.addAll(services.get());

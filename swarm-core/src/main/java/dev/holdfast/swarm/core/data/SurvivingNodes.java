@@ -1,7 +1,7 @@
 package dev.holdfast.swarm.core.data;
 
 import dev.holdfast.swarm.core.cluster.TaskContainer;
-import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.world.KnownPeers;
 import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.TaskMap;
@@ -35,7 +35,7 @@ record SurvivingNodes(Set<String> reachableNodeIds, Map<String, Set<String>> run
             return Optional.empty();
         }
         Map<String, Set<String>> servicesByNode = new HashMap<>();
-        for (AgentReport report : world.peerReports(KnownPeers.PRESENCE_TIMEOUT)) {
+        for (Heartbeat report : world.peerReports(KnownPeers.PRESENCE_TIMEOUT)) {
             Optional<String> nodeId = report.nodeId().filter(id -> isAgentOfNode(report.agent(), id, world));
             if (nodeId.isPresent()) {
                 report.containers().runningServices().ifPresent(services -> servicesByNode.put(nodeId.get(), services));

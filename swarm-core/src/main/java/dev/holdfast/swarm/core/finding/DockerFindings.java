@@ -4,7 +4,7 @@ import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import dev.holdfast.swarm.core.cluster.Quorum;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
-import dev.holdfast.swarm.core.force.Diagnosis;
+import dev.holdfast.swarm.core.force.ManualRepair;
 import dev.holdfast.swarm.core.time.Timed;
 import dev.holdfast.swarm.core.world.DockerState;
 import dev.holdfast.swarm.core.world.World;
@@ -60,7 +60,7 @@ final class DockerFindings {
     }
 
     private static List<Finding> brokenNode(World world, String host) {
-        if (Diagnosis.find(world).isPresent()) {
+        if (ManualRepair.find(world).isPresent()) {
             // ForceFindings reports an error with a known cause in more detail.
             return List.of();
         }

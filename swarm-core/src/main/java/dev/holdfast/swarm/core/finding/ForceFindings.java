@@ -2,8 +2,8 @@ package dev.holdfast.swarm.core.finding;
 
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmState;
-import dev.holdfast.swarm.core.force.Diagnosis;
 import dev.holdfast.swarm.core.force.HealBlockers;
+import dev.holdfast.swarm.core.force.ManualRepair;
 import dev.holdfast.swarm.core.peer.ForeignForce;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Plan;
@@ -30,7 +30,7 @@ public final class ForceFindings {
 
     public static List<Finding> of(World world, String host) {
         List<Finding> findings = new ArrayList<>();
-        Diagnosis.find(world)
+        ManualRepair.find(world)
                 .map(diagnosis -> brokenNodeFinding(diagnosis, host, world))
                 .ifPresent(findings::add);
         findings.addAll(checkBlockers(world, host));
@@ -40,7 +40,7 @@ public final class ForceFindings {
     }
 
     /** Reports a Swarm node that only the operator can repair, with the cause and the steps from the diagnosis. */
-    private static Finding brokenNodeFinding(Diagnosis diagnosis, String host, World world) {
+    private static Finding brokenNodeFinding(ManualRepair diagnosis, String host, World world) {
         // If a manager still has a leader after its address has changed, it must be the only manager, so all other
         // nodes have lost contact with the Swarm.
         boolean concernsAllNodes = diagnosis.reason() == Reason.ADDRESS_CHANGED && world.hasLeader();

@@ -7,7 +7,7 @@ import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.Workload;
-import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.services.TaskCheck;
 import dev.holdfast.swarm.core.world.KnownPeers;
 import dev.holdfast.swarm.core.world.Query;
@@ -45,7 +45,7 @@ final class HostModePorts {
     /** Returns whether this host is the only MASTER. Otherwise, a port may be meant for another host's VIP. */
     private static boolean ownsAllVips(World world) {
         return world.responsibilities().isMaster()
-                && world.clusterReports(KnownPeers.PRESENCE_TIMEOUT).stream().noneMatch(AgentReport::master);
+                && world.clusterReports(KnownPeers.PRESENCE_TIMEOUT).stream().noneMatch(Heartbeat::master);
     }
 
     /**

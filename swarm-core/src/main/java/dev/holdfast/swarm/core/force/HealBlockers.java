@@ -31,7 +31,7 @@ public final class HealBlockers {
 
     /**
      * Returns the refusals that would prevent this running manager from recovering the Swarm, apart from a
-     * {@link Diagnosis}. They can be detected in advance, while the Swarm still has a leader.
+     * {@link ManualRepair}. They can be detected in advance, while the Swarm still has a leader.
      */
     public static List<Plan> findForRunningManager(World world) {
         List<Plan> blockers = new ArrayList<>();
@@ -55,9 +55,9 @@ public final class HealBlockers {
         if (poll.isEmpty()) {
             return Optional.empty();
         }
-        Optional<Diagnosis> diagnosis = Diagnosis.find(world);
-        if (diagnosis.isPresent()) {
-            return diagnosis.map(Diagnosis::reason);
+        Optional<ManualRepair> repair = ManualRepair.find(world);
+        if (repair.isPresent()) {
+            return repair.map(ManualRepair::reason);
         }
         // LeaderLost refuses in every state of Docker that rules out a forced recovery, such as stopped, locked or
         // worker.

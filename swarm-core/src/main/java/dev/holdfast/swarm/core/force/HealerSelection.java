@@ -2,7 +2,7 @@ package dev.holdfast.swarm.core.force;
 
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
-import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.plan.Action;
@@ -41,9 +41,9 @@ public final class HealerSelection {
      * poll, so two hosts with equal versions can still have different states. The length of the Raft log breaks such a
      * tie, because a host that lacks entries might never agree to force a new cluster.
      */
-    static final Comparator<AgentReport> BY_RAFT_STATE = Comparator.comparing(AgentReport::stateVersion)
+    static final Comparator<Heartbeat> BY_RAFT_STATE = Comparator.comparing(Heartbeat::stateVersion)
             .thenComparingLong(report -> report.swarm().lastLogIndex())
-            .thenComparing(AgentReport::agent);
+            .thenComparing(Heartbeat::agent);
 
     private HealerSelection() {}
 
@@ -93,11 +93,11 @@ public final class HealerSelection {
      * Returns the agent that this host asks to recover the Swarm: a substitute, or else the survivor with a newer Raft
      * state.
      */
-    public static Optional<AgentReport> findDelegate(World world) {
+    public static Optional<Heartbeat> findDelegate(World world) {
         return findSubstitute(world).or(() -> findSurvivorWithNewerState(world));
     }
 
-    private static Optional<AgentReport> findSurvivorWithNewerState(World world) {
+    private static Optional<Heartbeat> findSurvivorWithNewerState(World world) {
         if (!world.docker().is(SwarmState.NO_LEADER) || responsibleSince(world).isEmpty()) {
             return Optional.empty();
         }
@@ -108,12 +108,12 @@ public final class HealerSelection {
     }
 
     /** Returns the agent that should recover the Swarm because this MASTER cannot; see {@link HealBlockers}. */
-    public static Optional<AgentReport> findSubstitute(World world) {
+    public static Optional<Heartbeat> findSubstitute(World world) {
         if (!world.responsibilities().isMaster() || world.hasLeader()) {
             return Optional.empty();
         }
         // Filter the agents by cluster only if the local manager runs. Otherwise its cluster ID may be stale.
-        List<AgentReport> others = world.docker().is(SwarmState.NO_LEADER)
+        List<Heartbeat> others = world.docker().is(SwarmState.NO_LEADER)
                 ? world.clusterReports(SwarmSnapshot.MAX_AGE)
                 : world.peerReports(SwarmSnapshot.MAX_AGE);
         // After its own forced recovery, this node can appear as a worker or be down, and still come up as leader.
@@ -125,7 +125,7 @@ public final class HealerSelection {
         }
         // Keep choosing an agent that is already forcing a new cluster, because switching to another agent would cause
         // a second forced recovery.
-        Optional<AgentReport> bestCandidate = others.stream()
+        Optional<Heartbeat> bestCandidate = others.stream()
                 .filter(other -> isForcing(other) || isAbleToForce(other))
                 .max(Comparator.comparing(HealerSelection::isForcing).thenComparing(BY_RAFT_STATE));
         if (bestCandidate.isEmpty()) {
@@ -135,18 +135,18 @@ public final class HealerSelection {
         return cannotHealHere && !mayHaveLeader(world) ? bestCandidate : Optional.empty();
     }
 
-    private static boolean isForcing(AgentReport report) {
+    private static boolean isForcing(Heartbeat report) {
         return report.healing().intent().equals(Optional.of(Action.FORCE));
     }
 
-    private static boolean isAbleToForce(AgentReport report) {
+    private static boolean isAbleToForce(Heartbeat report) {
         return report.isIn(SwarmState.NO_LEADER)
                 && report.healing().blocker().isEmpty()
                 && report.healing().policy().forcesAutomatically();
     }
 
     /** Returns whether the other agent is a MASTER that may recover the Swarm and has lost its leader too. */
-    static boolean isHealer(AgentReport other) {
+    static boolean isHealer(Heartbeat other) {
         return other.mayHeal() && other.runsWithoutLeader();
     }
 
@@ -160,12 +160,12 @@ public final class HealerSelection {
                         .anyMatch(condition -> condition.findObjection(world).isPresent());
     }
 
-    public static Query.AskPeer healRequestTo(AgentReport other) {
+    public static Query.AskPeer healRequestTo(Heartbeat other) {
         return new Query.AskPeer(other.agent(), new PeerRequest.Heal());
     }
 
     /** Converts the delegate's reply to the recovery request into this host's plan. */
-    public static Plan planFromReply(AgentReport other, Reason reason, World world) {
+    public static Plan planFromReply(Heartbeat other, Reason reason, World world) {
         return switch (world.result(healRequestTo(other)).orElse(null)) {
             case null -> new Plan.Wait(reason, other.agent() + " has not been asked yet", world.now());
             case PeerReply.Done(String detail) ->

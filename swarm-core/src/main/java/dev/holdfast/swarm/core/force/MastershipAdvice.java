@@ -1,6 +1,6 @@
 package dev.holdfast.swarm.core.force;
 
-import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.world.KnownPeers;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
@@ -26,16 +26,16 @@ public final class MastershipAdvice {
     public static boolean canLeaveHealingToOthers(World world) {
         if (!world.persistentState().everInSwarm()) {
             // This host has no cluster ID to filter by, so a leader of any cluster counts.
-            return world.peerReports(KnownPeers.PRESENCE_TIMEOUT).stream().anyMatch(AgentReport::seesLeader);
+            return world.peerReports(KnownPeers.PRESENCE_TIMEOUT).stream().anyMatch(Heartbeat::seesLeader);
         }
-        List<AgentReport> others = world.clusterReports(KnownPeers.PRESENCE_TIMEOUT);
-        if (others.stream().anyMatch(AgentReport::seesLeader)) {
+        List<Heartbeat> others = world.clusterReports(KnownPeers.PRESENCE_TIMEOUT);
+        if (others.stream().anyMatch(Heartbeat::seesLeader)) {
             return true;
         }
         // Nobody has a leader, so look for another MASTER whose manager is still running.
         return !world.responsibilities().isMaster()
                 && others.stream()
-                        .filter(AgentReport::runsWithoutLeader)
+                        .filter(Heartbeat::runsWithoutLeader)
                         .anyMatch(report -> world.policy().forcesAutomatically() ? report.mayHeal() : report.master());
     }
 

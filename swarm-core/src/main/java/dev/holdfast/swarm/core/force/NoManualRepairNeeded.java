@@ -6,7 +6,7 @@ import dev.holdfast.swarm.core.world.World;
 import java.util.Optional;
 
 /**
- * Refuses a forced recovery while this node has a problem that needs a manual repair (a {@link Diagnosis}). Forcing a
+ * Refuses a forced recovery while this node has a problem that needs a {@link ManualRepair}. Forcing a
  * new cluster makes some of these problems worse. For example, after the host's IP address has changed, the command
  * succeeds, but Docker keeps the old Raft address, and the quorum is lost again when the next manager joins.
  */
@@ -23,8 +23,8 @@ final class NoManualRepairNeeded implements ForceCondition {
             return Optional.empty();
         }
         // An outdated Raft state is left to NotRestoredFromBackup, which the operator can override.
-        return Diagnosis.find(world)
-                .filter(diagnosis -> diagnosis.reason() != Reason.RAFT_STATE_FROM_BACKUP)
-                .map(diagnosis -> new Plan.Refuse(diagnosis.reason(), diagnosis.detail()));
+        return ManualRepair.find(world)
+                .filter(repair -> repair.reason() != Reason.RAFT_STATE_FROM_BACKUP)
+                .map(repair -> new Plan.Refuse(repair.reason(), repair.detail()));
     }
 }

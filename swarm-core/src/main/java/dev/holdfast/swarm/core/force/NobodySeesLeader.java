@@ -1,7 +1,7 @@
 package dev.holdfast.swarm.core.force;
 
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
-import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.OperatorRequest;
@@ -25,8 +25,8 @@ final class NobodySeesLeader implements ForceCondition {
     public Optional<Plan> findObjection(World world) {
         boolean operatorRequested = world.transientState().operatorRequest() == OperatorRequest.HEAL;
         String agentsWithLeader = world.clusterReports(SwarmSnapshot.MAX_AGE).stream()
-                .filter(AgentReport::seesLeader)
-                .map(AgentReport::agent)
+                .filter(Heartbeat::seesLeader)
+                .map(Heartbeat::agent)
                 .filter(agent -> !operatorRequested || world.isManagerAgent(agent))
                 .distinct()
                 .collect(Collectors.joining(", "));

@@ -19,8 +19,8 @@ final class NotRestoredFromBackup implements OverridableCondition {
 
     @Override
     public Optional<Plan> findObjection(World world) {
-        return Diagnosis.find(world)
-                .filter(diagnosis -> diagnosis.reason() == Reason.RAFT_STATE_FROM_BACKUP)
-                .map(diagnosis -> new Plan.Refuse(diagnosis.reason(), diagnosis.detail()));
+        return ManualRepair.find(world)
+                .filter(repair -> repair.reason() == Reason.RAFT_STATE_FROM_BACKUP)
+                .map(repair -> new Plan.Refuse(repair.reason(), repair.detail()));
     }
 }

@@ -3,7 +3,7 @@ package dev.holdfast.swarm.core.force;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
-import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.peer.StateVersion;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
@@ -27,7 +27,7 @@ final class OnlyOneMasterHeals implements OverridableCondition {
 
     @Override
     public Optional<Plan> findObjection(World world) {
-        for (AgentReport other : world.clusterReports(SwarmSnapshot.MAX_AGE)) {
+        for (Heartbeat other : world.clusterReports(SwarmSnapshot.MAX_AGE)) {
             if (HealerSelection.isHealer(other) && takesPrecedence(other, world.stateVersion(), world.nodeId())) {
                 return Optional.of(new Plan.Refuse(Reason.OTHER_MASTER, other.agent()));
             }
@@ -50,7 +50,7 @@ final class OnlyOneMasterHeals implements OverridableCondition {
                 .isPresent();
     }
 
-    private static boolean takesPrecedence(AgentReport other, StateVersion ownVersion, Optional<String> ownNodeId) {
+    private static boolean takesPrecedence(Heartbeat other, StateVersion ownVersion, Optional<String> ownNodeId) {
         int comparison = other.stateVersion().compareTo(ownVersion);
         return comparison > 0 || (comparison == 0 && SwarmNode.ID_ORDER.compare(other.nodeId(), ownNodeId) < 0);
     }

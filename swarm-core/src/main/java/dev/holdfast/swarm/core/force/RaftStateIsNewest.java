@@ -2,7 +2,7 @@ package dev.holdfast.swarm.core.force;
 
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
-import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.peer.StateVersion;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
@@ -75,7 +75,7 @@ final class RaftStateIsNewest implements OverridableCondition {
     }
 
     private static Standing classify(KnownPeers.Peer host, World world) {
-        AgentReport report = host.report();
+        Heartbeat report = host.report();
         StateVersion own = world.stateVersion();
         boolean isFresh = host.reportedAt().isYoungerThan(SwarmSnapshot.MAX_AGE, world.now());
         boolean isLost = !isFresh
@@ -96,7 +96,7 @@ final class RaftStateIsNewest implements OverridableCondition {
 
     /** Leaves the forced recovery to the host with the newer state, and explains what that host is doing. */
     private static Plan deferTo(KnownPeers.Peer newer, World world) {
-        AgentReport report = newer.report();
+        Heartbeat report = newer.report();
         boolean reportIsStale = newer.reportedAt().hasReachedAge(SwarmSnapshot.MAX_AGE, world.now());
         if (reportIsStale) {
             return refuse(
@@ -120,7 +120,7 @@ final class RaftStateIsNewest implements OverridableCondition {
      * Returns whether the other agent's greater index may be an artifact of polling: that agent polled later than
      * this one, or this agent has restarted and missed changes that Docker has on disk.
      */
-    private static boolean onlySeemsNewer(AgentReport other, World world) {
+    private static boolean onlySeemsNewer(Heartbeat other, World world) {
         // The other node has been leaderless or down for this long. The value comes from a peer, so it is clamped.
         Duration timeInState = Duration.ofMillis(Math.clamp(other.swarm().stateMillis(), 0, Integer.MAX_VALUE));
         Timestamp otherStoppedAt = world.now().minus(timeInState);
@@ -147,13 +147,13 @@ final class RaftStateIsNewest implements OverridableCondition {
                 .map(evidence -> new Plan.Wait(Reason.NEWER_STATE_UNREACHABLE, evidence.describe(), until));
     }
 
-    private static Plan refuseUntilRepaired(AgentReport newer) {
+    private static Plan refuseUntilRepaired(Heartbeat newer) {
         Optional<Reason> blocker = newer.runsWithoutLeader() ? newer.healing().blocker() : Optional.empty();
         String advice = blocker.map(Reason::text).orElse("start or repair Docker on that manager");
         return refuse(newer, advice + "; running holdfast heal now here would discard its newer changes");
     }
 
-    private static Plan refuse(AgentReport newer, String detail) {
+    private static Plan refuse(Heartbeat newer, String detail) {
         return new Plan.Refuse(Reason.BETTER_CANDIDATE, newer.agent() + ": " + detail);
     }
 }

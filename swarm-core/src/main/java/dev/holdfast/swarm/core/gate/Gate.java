@@ -7,7 +7,7 @@ import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.HealConfig;
 import dev.holdfast.swarm.core.data.DataSafety;
-import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
@@ -136,7 +136,7 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
         List<PollRequest> requests = new ArrayList<>(rule.pollRequests(world));
         requests.addAll(DataSafety.pollRequests(originalProposal(proposal, rule, world), world));
         if (isFinalCheck(proposal, world) && proposal.action().scope() == Action.Scope.CLUSTER) {
-            for (AgentReport peer : contenders(KnownPeers.PRESENCE_TIMEOUT, world)) {
+            for (Heartbeat peer : contenders(KnownPeers.PRESENCE_TIMEOUT, world)) {
                 requests.add(new PollRequest(new Query.GetPeerReport(peer.agent()), FINAL_CHECK_MAX_AGE));
             }
         }
@@ -310,7 +310,7 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
         if (world.isOwnNode(manager.id())) {
             return false;
         }
-        Stream<AgentReport> reports = world.clusterReports(KnownPeers.PRESENCE_TIMEOUT).stream();
+        Stream<Heartbeat> reports = world.clusterReports(KnownPeers.PRESENCE_TIMEOUT).stream();
         if (isFinalCheck(proposal, world)) {
             // The final check accepts only reports that were just fetched.
             reports = reports.flatMap(cached -> fetchedReport(cached, world).stream());
@@ -319,7 +319,7 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
     }
 
     /** Returns the report that the final check has fetched from the same agent, if that agent has replied. */
-    private static Optional<AgentReport> fetchedReport(AgentReport cached, World world) {
+    private static Optional<Heartbeat> fetchedReport(Heartbeat cached, World world) {
         return world.result(new Query.GetPeerReport(cached.agent())).flatMap(report -> report);
     }
 
@@ -338,7 +338,7 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
         return contenders(SwarmSnapshot.MAX_AGE, world).stream()
                 .map(cached -> fetchedReport(cached, world).orElse(cached))
                 .filter(report -> report.healing().intent().isPresent())
-                .min(Comparator.comparing(AgentReport::nodeId, SwarmNode.ID_ORDER))
+                .min(Comparator.comparing(Heartbeat::nodeId, SwarmNode.ID_ORDER))
                 .map(contender -> waitFor(contender, world))
                 .or(() -> proposal.action().step() == Action.Step.BEGINS ? checkReadable(world) : Optional.empty());
     }
@@ -359,7 +359,7 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
     }
 
     /** Returns a wait for the contender, which ends at once if this host has the smaller node ID. */
-    private static Plan waitFor(AgentReport contender, World world) {
+    private static Plan waitFor(Heartbeat contender, World world) {
         boolean contenderHasPriority = SwarmNode.ID_ORDER.compare(contender.nodeId(), world.nodeId()) < 0;
         Timestamp until = contenderHasPriority ? world.now().plus(FINAL_CHECK_MAX_AGE) : world.now();
 
@@ -367,7 +367,7 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
     }
 
     /** Returns the peers that might act on this cluster. A stopped node has no ID and may belong to any cluster. */
-    private static List<AgentReport> contenders(Duration maxAge, World world) {
+    private static List<Heartbeat> contenders(Duration maxAge, World world) {
         return world.peerReports(maxAge).stream()
                 .filter(peer -> world.isSameCluster(peer)
                         || peer.nodeId().isEmpty()

@@ -12,7 +12,7 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * The part of an {@link AgentReport} that describes how well a host can serve each VIP. Agents compare these reports to
+ * The part of a {@link Heartbeat} that describes how well a host can serve each VIP. Agents compare these reports to
  * move a VIP to a host where the service behind it works. Lists are truncated to fit into one message.
  *
  * @param routers the VIPs that the host knows

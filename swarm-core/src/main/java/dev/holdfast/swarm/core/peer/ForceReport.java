@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The part of an {@link AgentReport} that describes past forced recoveries.
+ * The part of a {@link Heartbeat} that describes past forced recoveries.
  *
  * @param secondsSinceForce the time since this agent's last forced recovery, if it has made one
  * @param recovering whether that forced recovery is recent and took effect, in which case it may have isolated nodes

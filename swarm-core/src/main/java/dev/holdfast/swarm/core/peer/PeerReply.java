@@ -53,7 +53,7 @@ public sealed interface PeerReply {
     // Quorum recovery and rejoining the Swarm.
 
     /** The state that agents exchange every second, on which self-healing decisions are based. */
-    record Report(AgentReport report) implements PeerReply {}
+    record Report(Heartbeat report) implements PeerReply {}
 
     /** Whether the peer could connect to the Swarm manager that the caller asked it to probe. */
     record Reached(boolean reachable) implements PeerReply {}

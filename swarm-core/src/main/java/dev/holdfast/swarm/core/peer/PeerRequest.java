@@ -14,7 +14,7 @@ import java.util.Set;
 public sealed interface PeerRequest {
 
     /** Sends the caller's report. The reply is the peer's {@link PeerReply.Report}. */
-    record Report(AgentReport report) implements PeerRequest {}
+    record Report(Heartbeat report) implements PeerRequest {}
 
     /** Announces that the caller is shutting down on purpose, possibly together with its host. */
     record Leaving() implements PeerRequest {}

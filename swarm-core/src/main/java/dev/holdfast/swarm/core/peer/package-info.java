@@ -2,7 +2,7 @@
  * The messages that agents exchange, and the state that they replicate. The {@code peer-channel} module provides
  * transport and authentication.
  *
- * <p>Start with {@code PeerRequest} and {@code PeerReply}, which list the messages. {@code AgentReport} is the state
+ * <p>Start with {@code PeerRequest} and {@code PeerReply}, which list the messages. {@code Heartbeat} is the state
  * that the agents exchange every second, and {@code MemberList} is the replicated state.
  */
 @NullMarked

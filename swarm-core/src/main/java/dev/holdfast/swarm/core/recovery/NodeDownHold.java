@@ -3,7 +3,7 @@ package dev.holdfast.swarm.core.recovery;
 import dev.holdfast.swarm.core.cluster.NodeState;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.data.DataRisk;
-import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.reason.HoldReason;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.KnownPeers;
@@ -107,7 +107,7 @@ final class NodeDownHold {
         boolean stillRuns = node.isOutsideRaft()
                 && (world.isOwnNode(node.id())
                         || NodeLookup.currentReport(node, world)
-                                .filter(AgentReport::seesLeader)
+                                .filter(Heartbeat::seesLeader)
                                 .isPresent());
         if (!stillRuns) {
             return Optional.empty();

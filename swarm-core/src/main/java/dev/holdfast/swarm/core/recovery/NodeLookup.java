@@ -3,7 +3,7 @@ package dev.holdfast.swarm.core.recovery;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.Workload;
-import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.time.Timed;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.KnownPeers;
@@ -45,7 +45,7 @@ final class NodeLookup {
     }
 
     /** Returns the report of another node's agent, unless that agent is silent. */
-    static Optional<AgentReport> currentReport(SwarmNode node, World world) {
+    static Optional<Heartbeat> currentReport(SwarmNode node, World world) {
         return world.peerReports(KnownPeers.PRESENCE_TIMEOUT).stream()
                 .filter(report -> report.isFromNode(node.id()))
                 .findFirst();

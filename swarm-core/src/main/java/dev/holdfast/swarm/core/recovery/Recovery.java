@@ -7,7 +7,7 @@ import dev.holdfast.swarm.core.cluster.StandaloneContainer;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
-import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Operation.ServicePin;
@@ -139,7 +139,7 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
 
         return !world.hasLeader()
                 && isHealing(world)
-                && world.clusterReports(KnownPeers.PRESENCE_TIMEOUT).stream().noneMatch(AgentReport::seesLeader);
+                && world.clusterReports(KnownPeers.PRESENCE_TIMEOUT).stream().noneMatch(Heartbeat::seesLeader);
     }
 
     /** Returns whether this host is forcing a new cluster, or is performing the repairs that follow. */

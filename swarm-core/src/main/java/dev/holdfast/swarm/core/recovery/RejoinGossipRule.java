@@ -6,7 +6,7 @@ import dev.holdfast.swarm.core.cluster.OverlayNetwork;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.data.DataSafety;
-import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.RequiredPolicy;
 import dev.holdfast.swarm.core.reason.Reason;
@@ -66,7 +66,7 @@ public final class RejoinGossipRule implements Rule {
     @Override
     public List<PollRequest> pollRequests(World world) {
         boolean restartIsDue = isRestartDue(world);
-        List<AgentReport> managers = Stream.concat(clearingManagers(world), findRecoveringManager(world).stream())
+        List<Heartbeat> managers = Stream.concat(clearingManagers(world), findRecoveringManager(world).stream())
                 .toList();
         List<PollRequest> requests = new ArrayList<>();
         if (restartIsDue || !managers.isEmpty()) {
@@ -161,7 +161,7 @@ public final class RejoinGossipRule implements Rule {
     }
 
     /** Returns the agents of the managers that have cleared this node for a restart of Docker. */
-    private static Stream<AgentReport> clearingManagers(World world) {
+    private static Stream<Heartbeat> clearingManagers(World world) {
         return managerAgents(world)
                 .filter(report -> world.nodeId()
                         .filter(report.healing().clearedForRestart()::contains)
@@ -173,15 +173,15 @@ public final class RejoinGossipRule implements Rule {
      * Returns the reports of the other managers that see a leader. The stream is empty unless this node is a worker or
      * has a leader itself.
      */
-    private static Stream<AgentReport> managerAgents(World world) {
+    private static Stream<Heartbeat> managerAgents(World world) {
         if (!world.hasLeader() && !world.docker().is(SwarmState.WORKER)) {
             return Stream.empty();
         }
-        return world.peerReports(KnownPeers.PRESENCE_TIMEOUT).stream().filter(AgentReport::seesLeader);
+        return world.peerReports(KnownPeers.PRESENCE_TIMEOUT).stream().filter(Heartbeat::seesLeader);
     }
 
     /** Returns the report of the recovering manager, if that manager is missing from this node's gossip. */
-    public static Optional<AgentReport> findRecoveringManagerMissingFromGossip(World world) {
+    public static Optional<Heartbeat> findRecoveringManagerMissingFromGossip(World world) {
         return findRecoveringManager(world).filter(recoveringManager -> isMissingFromGossip(recoveringManager, world));
     }
 
@@ -189,10 +189,10 @@ public final class RejoinGossipRule implements Rule {
      * Returns the report of the manager that has recently forced a new cluster. Returns empty if this host has since
      * gossiped with that manager, restarted Docker, or given up on the restart.
      */
-    private static Optional<AgentReport> findRecoveringManager(World world) {
+    private static Optional<Heartbeat> findRecoveringManager(World world) {
 
         // The most recent forced recovery may have been interrupted or abandoned, so prefer one that took effect.
-        Comparator<AgentReport> recoveringFirst =
+        Comparator<Heartbeat> recoveringFirst =
                 Comparator.comparing(report -> !report.healing().forces().recovering());
         return managerAgents(world)
                 .filter(report -> forceAge(report).compareTo(Outcomes.MAX_AGE) < 0)
@@ -205,7 +205,7 @@ public final class RejoinGossipRule implements Rule {
      * Returns whether this node has gossiped with the manager since its forced recovery. If so, a later gap in the
      * gossip has another cause, such as a loose cable.
      */
-    private static boolean wasSeenSinceForce(AgentReport recoveringManager, World world) {
+    private static boolean wasSeenSinceForce(Heartbeat recoveringManager, World world) {
         Timestamp seenAt = world.transientState().seenInGossip().get(recoveringManager.agent());
         return seenAt != null && seenAt.isYoungerThan(forceAge(recoveringManager), world.now());
     }
@@ -214,7 +214,7 @@ public final class RejoinGossipRule implements Rule {
      * Returns whether the agent runs at a manager address that Docker knows. Without this check, any agent could
      * trigger a restart by reporting an address that is not a gossip peer.
      */
-    private static boolean runsOnKnownManager(AgentReport report, World world) {
+    private static boolean runsOnKnownManager(Heartbeat report, World world) {
         Optional<String> address = report.swarm().nodeAddress();
         return world.peers().isAt(report.agent(), address)
                 && Manager.endpoints(world.membership().others())
@@ -225,7 +225,7 @@ public final class RejoinGossipRule implements Rule {
      * Returns the time since the agent's last forced recovery. If there was none, returns an age that is too old to
      * matter.
      */
-    private static Duration forceAge(AgentReport recoveringManager) {
+    private static Duration forceAge(Heartbeat recoveringManager) {
         return recoveringManager
                 .healing()
                 .forces()
@@ -238,16 +238,16 @@ public final class RejoinGossipRule implements Rule {
      * Returns whether the manager is missing from the gossip although no firewall blocks its port, so that a restart
      * can help.
      */
-    private static boolean isIsolatedFrom(AgentReport manager, World world) {
+    private static boolean isIsolatedFrom(Heartbeat manager, World world) {
         return isMissingFromGossip(manager, world)
                 && gossipProbe(manager).flatMap(world::result).orElse(false);
     }
 
-    private static Optional<Query.ProbeGossipPort> gossipProbe(AgentReport manager) {
+    private static Optional<Query.ProbeGossipPort> gossipProbe(Heartbeat manager) {
         return manager.swarm().nodeAddress().map(Query.ProbeGossipPort::new);
     }
 
-    private static boolean isMissingFromGossip(AgentReport manager, World world) {
+    private static boolean isMissingFromGossip(Heartbeat manager, World world) {
         return world.gossip().membershipOf(manager.swarm().nodeAddress()) == Gossip.Membership.MISSING
                 || (isWorkerWithoutPeers(world) && hasIngressNetwork(world));
     }

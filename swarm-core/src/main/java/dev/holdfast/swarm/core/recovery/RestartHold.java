@@ -12,7 +12,7 @@ import java.util.Optional;
 /**
  * Holds a node that is isolated from the overlay networks until its agent has restarted Docker.
  * {@link RejoinGossipRule} implements the node's side. The two sides communicate only through their {@linkplain
- * AgentReport.Healing reports}:
+ * Heartbeat.Healing reports}:
  *
  * <ol>
  *   <li>The node's agent sets {@code needsRestart}, and the node is drained. A node without tasks that Holdfast has

@@ -6,7 +6,7 @@ import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.HealConfig;
-import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerReply.NodeStatus;
 import dev.holdfast.swarm.core.peer.PeerRequest;
@@ -41,8 +41,7 @@ import java.util.Optional;
  * @param leaderReports the reports of the agents that have a leader of this cluster
  * @param agentsToAsk one agent for each leader other than this node's, highest epoch first
  */
-record DropoutDetector(
-        World world, SwarmSnapshot snapshot, LeaderReports leaderReports, List<AgentReport> agentsToAsk) {
+record DropoutDetector(World world, SwarmSnapshot snapshot, LeaderReports leaderReports, List<Heartbeat> agentsToAsk) {
 
     /** The result of the detection. */
     sealed interface Verdict {}
@@ -97,13 +96,13 @@ record DropoutDetector(
                 .anyMatch(report -> report.seesLeader() && !hasSameLeader(report, world.docker()));
     }
 
-    private static boolean hasSameLeader(AgentReport report, DockerState docker) {
+    private static boolean hasSameLeader(Heartbeat report, DockerState docker) {
         return docker.is(SwarmState.HAS_LEADER)
                 && report.swarm().leaderId().filter(docker::wasLastLeader).isPresent();
     }
 
     /** Returns the query that asks the peer how its leader lists this node. */
-    Query.AskPeer nodeStatusQuery(AgentReport peer) {
+    Query.AskPeer nodeStatusQuery(Heartbeat peer) {
         return new Query.AskPeer(
                 peer.agent(), new PeerRequest.Standing(ownNode().id()));
     }
@@ -117,7 +116,7 @@ record DropoutDetector(
         if (repliesPending) {
             return new Stay(new Plan.Wait(Reason.STALE_EVIDENCE, world.now()));
         }
-        List<AgentReport> decidingAgents = selectDecidingAgents();
+        List<Heartbeat> decidingAgents = selectDecidingAgents();
         return switch (snapshot.state()) {
             case DOCKER_DOWN, STARTING, LOCKED -> notReady();
             case INACTIVE ->
@@ -130,8 +129,8 @@ record DropoutDetector(
     }
 
     /** Returns the agents whose replies count. A reply that this node is a working member overrides the rest. */
-    private List<AgentReport> selectDecidingAgents() {
-        for (AgentReport agent : agentsToAsk) {
+    private List<Heartbeat> selectDecidingAgents() {
+        for (Heartbeat agent : agentsToAsk) {
             Optional<NodeStatus> status = reportedStatus(agent);
             if (status.isPresent() && status.get().isWorkingMember()) {
                 return List.of(agent);
@@ -141,9 +140,9 @@ record DropoutDetector(
     }
 
     /** Decides for a node whose manager no longer runs. The node rejoins only if every reply gives a reason to. */
-    private Verdict verdictForStoppedManager(List<AgentReport> agents) {
+    private Verdict verdictForStoppedManager(List<Heartbeat> agents) {
         List<Verdict> verdicts = new ArrayList<>();
-        for (AgentReport agent : agents) {
+        for (Heartbeat agent : agents) {
             Verdict verdict = reportedStatus(agent)
                     .map(status -> interpretStatus(agent, status))
                     .orElseGet(this::verdictWithoutReply);
@@ -156,9 +155,9 @@ record DropoutDetector(
     }
 
     /** Decides for a running manager. Only the reply of the first agent, which has the highest epoch, counts. */
-    private Verdict verdictForRunningManager(List<AgentReport> agents) {
+    private Verdict verdictForRunningManager(List<Heartbeat> agents) {
         if (!agents.isEmpty()) {
-            AgentReport agent = agents.getFirst();
+            Heartbeat agent = agents.getFirst();
             Optional<NodeStatus> status = reportedStatus(agent);
             if (status.isPresent()) {
                 return compareRaftStates(agent, status.get());
@@ -168,7 +167,7 @@ record DropoutDetector(
     }
 
     /** Returns how the agent's leader lists this node, or empty without a valid reply for this cluster. */
-    private Optional<NodeStatus> reportedStatus(AgentReport agent) {
+    private Optional<NodeStatus> reportedStatus(Heartbeat agent) {
         PeerReply reply = world.result(nodeStatusQuery(agent)).orElse(null);
         if (reply instanceof PeerReply.Standing(Optional<String> clusterId, NodeStatus status)
                 && clusterId.equals(ownNode().clusterId())) {
@@ -190,7 +189,7 @@ record DropoutDetector(
     }
 
     /** Decides for a node whose manager no longer runs, by how the peer's leader lists the node. */
-    private Verdict interpretStatus(AgentReport peer, NodeStatus status) {
+    private Verdict interpretStatus(Heartbeat peer, NodeStatus status) {
         boolean broken = snapshot.state() == SwarmState.BROKEN;
         return switch (status.kind()) {
             case REACHABLE -> nothingToDo(Reason.REACHABLE_FROM_LEADER, describeSource(peer));
@@ -218,7 +217,7 @@ record DropoutDetector(
     }
 
     /** Decides for a running manager, by comparing its epoch with the peer's. */
-    private Verdict compareRaftStates(AgentReport peer, NodeStatus status) {
+    private Verdict compareRaftStates(Heartbeat peer, NodeStatus status) {
         if (status.kind() == NodeStatus.Kind.REACHABLE) {
             return new Stay(Plan.nothingToDo());
         }
@@ -249,7 +248,7 @@ record DropoutDetector(
      * Decides for a manager with an outdated fork. It rejoins, unless its fork is a working quorum of several managers,
      * which is abandoned only with the setting {@code rejoin = force}.
      */
-    private Verdict verdictForOlderFork(AgentReport peer) {
+    private Verdict verdictForOlderFork(Heartbeat peer) {
         // Unreachable managers count too: they may return soon.
         int managers = snapshot.managers().size();
         boolean isWorkingQuorum = world.hasLeader() && managers > 1;
@@ -264,7 +263,7 @@ record DropoutDetector(
      * Breaks the tie between two forks with the same epoch, so that they never both leave. A single manager loses
      * against several managers, or against a single manager with a smaller node id.
      */
-    private boolean losesTieBreak(AgentReport other, NodeStatus status) {
+    private boolean losesTieBreak(Heartbeat other, NodeStatus status) {
         // If the other Raft group still contains this node, only this node has forced a new cluster, and Docker will
         // discard the other state by itself.
         boolean removedByOtherForce = status.kind() == NodeStatus.Kind.MANAGER_NOT_IN_RAFT
@@ -287,7 +286,7 @@ record DropoutDetector(
     }
 
     /** Names the agent that a statement comes from, because this host cannot verify the statement. */
-    private static String describeSource(AgentReport peer) {
+    private static String describeSource(Heartbeat peer) {
         return "according to " + peer.agent();
     }
 }

@@ -2,7 +2,7 @@ package dev.holdfast.swarm.core.rejoin;
 
 import dev.holdfast.swarm.core.cluster.OwnNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
-import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.world.World;
 import java.util.Comparator;
 import java.util.List;
@@ -16,10 +16,10 @@ import java.util.Optional;
  * @param reports the reports, ordered by descending epoch (the number of forced recoveries); within an epoch, agents
  *     that run on a leader come first
  */
-record LeaderReports(List<AgentReport> reports) {
+record LeaderReports(List<Heartbeat> reports) {
     /** Collects the reports for the cluster that {@code own}, this host's last known node, belongs to. */
     static LeaderReports of(World world, OwnNode own) {
-        Comparator<AgentReport> highestEpochFirst =
+        Comparator<Heartbeat> highestEpochFirst =
                 Comparator.comparingLong(report -> -report.stateVersion().epoch());
         return new LeaderReports(world.peerReports(SwarmSnapshot.MAX_AGE).stream()
                 .filter(report -> report.seesLeader() && world.peers().isMember(report.agent()))
@@ -38,7 +38,7 @@ record LeaderReports(List<AgentReport> reports) {
      * Returns one agent for each leader other than this node's, preferably the agent on the leader's host. If
      * several agents claim to run there, all are returned, because the false claim cannot be identified.
      */
-    List<AgentReport> representatives(Optional<String> ownLeaderId) {
+    List<Heartbeat> representatives(Optional<String> ownLeaderId) {
         return reports.stream()
                 .filter(report -> ownLeaderId.isEmpty()
                         || !ownLeaderId.equals(report.swarm().leaderId()))
@@ -50,23 +50,23 @@ record LeaderReports(List<AgentReport> reports) {
      * Returns whether the agent's side of the cluster has several managers, that is, whether another agent reports the
      * same leader.
      */
-    boolean hasSeveralManagers(AgentReport report) {
+    boolean hasSeveralManagers(Heartbeat report) {
         return withSameLeader(report).size() > 1;
     }
 
     /** Returns whether the agent is the first follower of a leader whose own agent does not report. */
-    private boolean isFallbackRepresentative(AgentReport report) {
-        List<AgentReport> group = withSameLeader(report);
+    private boolean isFallbackRepresentative(Heartbeat report) {
+        List<Heartbeat> group = withSameLeader(report);
         return group.getFirst().equals(report) && group.stream().noneMatch(LeaderReports::runsOnLeader);
     }
 
-    private List<AgentReport> withSameLeader(AgentReport report) {
+    private List<Heartbeat> withSameLeader(Heartbeat report) {
         return reports.stream()
                 .filter(other -> other.swarm().leaderId().equals(report.swarm().leaderId()))
                 .toList();
     }
 
-    private static boolean runsOnLeader(AgentReport report) {
+    private static boolean runsOnLeader(Heartbeat report) {
         return report.swarm().leaderId().filter(report::isFromNode).isPresent();
     }
 }

@@ -6,7 +6,7 @@ import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
-import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
@@ -202,7 +202,7 @@ public record RejoinProcedure(World world, ActionHistory.Entry leaveEntry, Opera
         LeaderReports peersWithLeader = LeaderReports.of(world, leave.formerNode());
         boolean acceptsOlderState = leaveEntry.endedAt().hasReachedAge(NEWEST_STATE_ONLY_PERIOD, world.now());
         List<String> agents = new ArrayList<>();
-        for (AgentReport report : peersWithLeader.reports()) {
+        for (Heartbeat report : peersWithLeader.reports()) {
             long epoch = report.stateVersion().epoch();
             // An older Raft state qualifies only with several managers. A single manager with an older state is about
             // to leave and rejoin itself, but would stay if this node joined and made it a quorum.

@@ -18,7 +18,7 @@ import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.config.HealConfig;
 import dev.holdfast.swarm.core.config.SwarmConfig;
 import dev.holdfast.swarm.core.data.DataSafety;
-import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.plan.Operation;
@@ -88,7 +88,7 @@ public final class RejoinRule implements Rule {
             return List.of();
         }
         List<PollRequest> requests = new ArrayList<>(addressPollRequests(detector.ownNode()));
-        for (AgentReport peer : detector.agentsToAsk()) {
+        for (Heartbeat peer : detector.agentsToAsk()) {
             requests.add(new PollRequest(detector.nodeStatusQuery(peer), POLL_INTERVAL));
         }
         if (detector.verdict() instanceof DropoutDetector.MustRejoin dropout) {
@@ -250,10 +250,10 @@ public final class RejoinRule implements Rule {
         if (!(action.operation() instanceof Operation.Leave(OwnNode ownNode, NodeSetup _, long highestEpoch))) {
             return Optional.empty();
         }
-        List<AgentReport> peersWithLeader = LeaderReports.of(world, ownNode).reports();
+        List<Heartbeat> peersWithLeader = LeaderReports.of(world, ownNode).reports();
         List<String> agentsWithNewestState = peersWithLeader.stream()
                 .filter(report -> report.stateVersion().epoch() >= highestEpoch)
-                .map(AgentReport::agent)
+                .map(Heartbeat::agent)
                 .toList();
         return Optional.of(new Query.RequestReadmission(
                 ownNode, agentsWithNewestState, managersToReachFirst(world, ownNode, peersWithLeader)));
@@ -264,8 +264,7 @@ public final class RejoinRule implements Rule {
      * readmission. If the Swarm runs over a VPN that is down, the host seems to have lost its address while the agents
      * still communicate over the LAN. A request could then get the node demoted although it cannot join again.
      */
-    private static List<Endpoint> managersToReachFirst(
-            World world, OwnNode ownNode, List<AgentReport> peersWithLeader) {
+    private static List<Endpoint> managersToReachFirst(World world, OwnNode ownNode, List<Heartbeat> peersWithLeader) {
         if (findNewAddress(world, ownNode).isEmpty()) {
             return List.of();
         }

@@ -4,7 +4,7 @@ import dev.holdfast.swarm.core.force.ForceCondition;
 import dev.holdfast.swarm.core.force.ForceConditions;
 import dev.holdfast.swarm.core.force.ForceEvidence;
 import dev.holdfast.swarm.core.force.HealerSelection;
-import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.OperatorRequest;
@@ -40,7 +40,7 @@ public record ForceNewClusterRule(List<ForceCondition> conditions) implements Ru
         if (world.transientState().operatorRequest() == OperatorRequest.HEAL) {
             return ForceConditions.decideOnOperatorRequest(conditions, world);
         }
-        Optional<AgentReport> substitute = HealerSelection.findSubstitute(world);
+        Optional<Heartbeat> substitute = HealerSelection.findSubstitute(world);
         if (substitute.isPresent()) {
             return HealerSelection.planFromReply(substitute.get(), Reason.RECOVERY_DELEGATED, world);
         }
@@ -57,7 +57,7 @@ public record ForceNewClusterRule(List<ForceCondition> conditions) implements Ru
         if (world.transientState().operatorRequest() == OperatorRequest.HEAL) {
             return requests;
         }
-        Optional<AgentReport> delegate = HealerSelection.findDelegate(world);
+        Optional<Heartbeat> delegate = HealerSelection.findDelegate(world);
         if (delegate.isPresent()) {
             // Unlike most polls, this one has an effect: it authorizes the delegate to recover the Swarm. It is sent as
             // a poll because the authorization expires unless it is repeated, and so ends by itself when this host

@@ -4,7 +4,7 @@ import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
-import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
@@ -88,9 +88,9 @@ final class ReconnectRule implements Rule {
      * elections, which delay their return and could give the old Raft state a leader.
      */
     private static boolean areBothIsolatedFromLeader(Manager manager, World world) {
-        List<AgentReport> reports = world.clusterReports(SwarmSnapshot.MAX_AGE);
+        List<Heartbeat> reports = world.clusterReports(SwarmSnapshot.MAX_AGE);
         return !world.hasLeader()
-                && reports.stream().anyMatch(AgentReport::seesLeader)
+                && reports.stream().anyMatch(Heartbeat::seesLeader)
                 && reports.stream().anyMatch(report -> report.isFromNode(manager.id()) && report.runsWithoutLeader());
     }
 }

@@ -3,7 +3,7 @@ package dev.holdfast.swarm.core.whatif;
 import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.force.HealerSelection;
 import dev.holdfast.swarm.core.gate.Gate;
-import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.peer.PeerReply.Forecast;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.plan.Plan;
@@ -53,7 +53,7 @@ public final class Forecaster {
             dryRun = simulatePolls(dryRun, request);
             World world = dryRun.world();
             Plan plan = gate.decide(Rules.FORCE, world);
-            Optional<String> delegate = HealerSelection.findDelegate(world).map(AgentReport::agent);
+            Optional<String> delegate = HealerSelection.findDelegate(world).map(Heartbeat::agent);
             long elapsedSeconds = world.now().since(realWorld.now()).toSeconds();
             Forecast forecast = new Forecast(
                     verdictOf(plan),

@@ -6,8 +6,8 @@ import dev.holdfast.swarm.core.cluster.ProbeOutcome;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.Witness;
-import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.peer.ForceReport;
+import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.peer.HypotheticalLoss;
 import dev.holdfast.swarm.core.time.Timestamp;
 import java.util.List;
@@ -132,13 +132,13 @@ public record DryRun(World realWorld, HypotheticalLoss loss, World world) {
     }
 
     /** Predicts a peer's report. Managers that share a leader are assumed to have this node's state version. */
-    private AgentReport withoutLeader(AgentReport actual) {
+    private Heartbeat withoutLeader(Heartbeat actual) {
         boolean seesLeader = actual.isIn(SwarmState.HAS_LEADER);
         Set<String> runningServices = realWorld.persistentState().taskMap().services().stream()
                 .filter(service -> service.runningOn().stream().anyMatch(actual::isFromNode))
                 .map(service -> service.spec().id())
                 .collect(Collectors.toSet());
-        AgentReport.SwarmStatus swarm = new AgentReport.SwarmStatus(
+        Heartbeat.SwarmStatus swarm = new Heartbeat.SwarmStatus(
                 seesLeader ? Optional.of(SwarmState.NO_LEADER) : actual.swarm().state(),
                 actual.swarm().stateMillis(),
                 actual.nodeId(),
@@ -147,12 +147,12 @@ public record DryRun(World realWorld, HypotheticalLoss loss, World world) {
                 /* leaderId= */ Optional.empty(),
                 seesLeader ? realWorld.persistentState().raftState().version() : actual.stateVersion(),
                 /* lastLogIndex= */ 0);
-        AgentReport.Containers containers = new AgentReport.Containers(
+        Heartbeat.Containers containers = new Heartbeat.Containers(
                 Optional.of(runningServices),
                 actual.containers().dataLocations(),
                 Set.of(),
                 /* unreadyTasks= */ Set.of());
-        AgentReport.Healing healing = new AgentReport.Healing(
+        Heartbeat.Healing healing = new Heartbeat.Healing(
                 actual.healing().policy(),
                 /* intent= */ Optional.empty(),
                 actual.healing().blocker(),
@@ -161,6 +161,6 @@ public record DryRun(World realWorld, HypotheticalLoss loss, World world) {
                 Set.of(),
                 /* needsRestart= */ false);
         boolean master = loss.masters().contains(actual.agent());
-        return new AgentReport(actual.agent(), master, swarm, containers, healing, actual.serving());
+        return new Heartbeat(actual.agent(), master, swarm, containers, healing, actual.serving());
     }
 }

@@ -4,7 +4,7 @@ import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
-import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.time.Timestamp;
 import java.net.InetAddress;
 import java.time.Duration;
@@ -60,14 +60,14 @@ public record KnownPeers(
      *     is down
      */
     public record Peer(
-            AgentReport report,
+            Heartbeat report,
             Timestamp reportedAt,
             Optional<Timestamp> shutDownAt,
             Optional<Timestamp> handedOverAt,
             Optional<Timestamp> dockerDownSince) {
 
         /** Creates a peer from its first report. */
-        public static Peer of(AgentReport report, Timestamp now) {
+        public static Peer of(Heartbeat report, Timestamp now) {
             return new Peer(report, now, Optional.empty(), Optional.empty(), Optional.empty()).withReport(report, now);
         }
 
@@ -75,13 +75,13 @@ public record KnownPeers(
             return report.agent();
         }
 
-        public Peer withReport(AgentReport latest, Timestamp now) {
+        public Peer withReport(Heartbeat latest, Timestamp now) {
             // A report that was in transit when the peer announced its shutdown does not mean that the peer is back.
             Optional<Timestamp> stillShutDownAt = shutDownAt.filter(at -> at.isYoungerThan(MAX_TRANSIT_TIME, now));
             return new Peer(latest, now, stillShutDownAt, handedOverAt, findDockerOutageStart(latest, now));
         }
 
-        private Optional<Timestamp> findDockerOutageStart(AgentReport latest, Timestamp now) {
+        private Optional<Timestamp> findDockerOutageStart(Heartbeat latest, Timestamp now) {
             if (latest.swarm().state().isEmpty()) {
                 // With socket activation, each poll of a stopped daemon hangs until it times out. Meanwhile the
                 // peer reports no state, which must not end the outage.
@@ -134,8 +134,8 @@ public record KnownPeers(
     }
 
     /** Returns the reports that arrived less than {@code maxAge} ago. */
-    public List<AgentReport> reportsWithin(Duration maxAge, Timestamp now) {
-        List<AgentReport> reports = new ArrayList<>(all.size());
+    public List<Heartbeat> reportsWithin(Duration maxAge, Timestamp now) {
+        List<Heartbeat> reports = new ArrayList<>(all.size());
         for (Peer peer : all) {
             if (peer.reportedAt().isYoungerThan(maxAge, now)) {
                 reports.add(peer.report());

@@ -3,7 +3,7 @@ package dev.holdfast.swarm.core.world;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.Witness;
-import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.time.Timestamp;
 import java.time.Duration;
 import java.util.Optional;
@@ -96,7 +96,7 @@ public record LeaderWait(
         // Right after the loss, an agent that still reports a leader may just not have noticed yet.
         boolean peersHadTimeToNotice = world.docker().leaderSeenAt().hasReachedAge(MAX_DETECTION_SKEW, world.now());
         return peersHadTimeToNotice
-                && world.clusterReports(SwarmSnapshot.MAX_AGE).stream().anyMatch(AgentReport::seesLeader);
+                && world.clusterReports(SwarmSnapshot.MAX_AGE).stream().anyMatch(Heartbeat::seesLeader);
     }
 
     private LeaderWait withWitnessResult(Timestamp probedAt, World world) {

@@ -5,9 +5,9 @@ import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
-import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.peer.ForceReport;
 import dev.holdfast.swarm.core.peer.ForceReport.Superseded;
+import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.plan.Action;
 import java.time.Duration;
@@ -93,7 +93,7 @@ public record LostManagers(
     private record DetectedForce(LostManager manager, Instant at) {}
 
     /** A peer's own latest forced recovery, which may or may not affect this node. */
-    private record ReportedForce(AgentReport report, long secondsAgo) {}
+    private record ReportedForce(Heartbeat report, long secondsAgo) {}
 
     /** Requests the query that archives spec changes and finds the dropped ones, if this cluster needs it. */
     public List<PollRequest> pollRequests(World world) {
@@ -285,7 +285,7 @@ public record LostManagers(
         if (latest.isEmpty() || !hasSameLeader(latest.get().report(), snapshot)) {
             return Optional.empty();
         }
-        AgentReport forcer = latest.get().report();
+        Heartbeat forcer = latest.get().report();
         Instant forcedAt = world.now().wall().minusSeconds(latest.get().secondsAgo());
         for (LostManager manager : returned) {
             if (forcer.isFromNode(manager.id())) {
@@ -301,7 +301,7 @@ public record LostManagers(
     private static Optional<ReportedForce> findLatestPeerForce(World world) {
         Optional<Duration> ownForceAge = timeSinceOwnForce(world);
         List<ReportedForce> forces = new ArrayList<>();
-        for (AgentReport report : world.clusterReports(KnownPeers.PRESENCE_TIMEOUT)) {
+        for (Heartbeat report : world.clusterReports(KnownPeers.PRESENCE_TIMEOUT)) {
             Optional<Integer> secondsAgo = report.healing().forces().secondsSinceForce();
             secondsAgo.ifPresent(seconds -> forces.add(new ReportedForce(report, seconds)));
         }
@@ -332,7 +332,7 @@ public record LostManagers(
         return forcer.map(manager -> new DetectedForce(manager, Instant.MAX));
     }
 
-    private static boolean hasSameLeader(AgentReport report, SwarmSnapshot snapshot) {
+    private static boolean hasSameLeader(Heartbeat report, SwarmSnapshot snapshot) {
         return report.swarm().leaderId().filter(id -> isLeader(id, snapshot)).isPresent();
     }
 

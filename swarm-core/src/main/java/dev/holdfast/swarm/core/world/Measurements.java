@@ -5,7 +5,7 @@ import dev.holdfast.swarm.core.cluster.OverlayOutcome;
 import dev.holdfast.swarm.core.cluster.PortOutcome;
 import dev.holdfast.swarm.core.peer.AddressReport;
 import dev.holdfast.swarm.core.peer.AddressReport.PortProbeResult;
-import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.time.Timestamp;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -55,7 +55,7 @@ public record Measurements(Map<Endpoint, PortOutcome> ports, Map<Endpoint, PortF
         return peers;
     }
 
-    private static Stream<AgentReport> reachablePeers(World world) {
+    private static Stream<Heartbeat> reachablePeers(World world) {
         return world.peers().all().stream()
                 .filter(peer -> peer.shutDownAt().isEmpty()
                         && peer.reportedAt().isYoungerThan(KnownPeers.PRESENCE_TIMEOUT, world.now()))
@@ -68,7 +68,7 @@ public record Measurements(Map<Endpoint, PortOutcome> ports, Map<Endpoint, PortF
                 ? world.addressTracking().agentName()
                 : reachablePeers(world)
                         .filter(peer -> peer.isFromNode(nodeId))
-                        .map(AgentReport::agent)
+                        .map(Heartbeat::agent)
                         .findFirst();
     }
 

@@ -3,7 +3,7 @@ package dev.holdfast.swarm.core.world;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
-import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.peer.StateVersion;
 import java.util.List;
 import java.util.Optional;
@@ -72,14 +72,14 @@ public record NewerStateEvidence(String agent, Kind kind) {
      * Returns whether the peer has discarded its Raft state. Only a leader can cause that, by making the node a
      * worker; the node then has no state version until it follows a leader again.
      */
-    private static boolean hasDiscardedState(AgentReport report) {
+    private static boolean hasDiscardedState(Heartbeat report) {
         boolean hadLeaderBefore = report.swarm().clusterId().isPresent();
         boolean hasNoState = !report.seesLeader() && report.stateVersion().equals(StateVersion.INITIAL);
         return report.isIn(SwarmState.WORKER) || (hadLeaderBefore && hasNoState);
     }
 
     /** Returns whether the peer's node is a manager according to every known list of managers. */
-    private static boolean wasManager(AgentReport report, List<List<Manager>> views) {
+    private static boolean wasManager(Heartbeat report, List<List<Manager>> views) {
         if (report.nodeId().isEmpty()) {
             // A Docker daemon that fails to rejoin forgets its node id.
             return report.isIn(SwarmState.BROKEN);

@@ -21,7 +21,7 @@ import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.core.peer.AddressReport;
-import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.plan.Plan;
@@ -114,7 +114,7 @@ public sealed interface Query<T> {
     record CheckStorage() implements Query<StorageStatus> {}
 
     /** Fetches another agent's current report. The result is empty if the agent does not reply. */
-    record GetPeerReport(String agent) implements Query<Optional<AgentReport>> {}
+    record GetPeerReport(String agent) implements Query<Optional<Heartbeat>> {}
 
     /** Sends a request to another agent. */
     record AskPeer(String agent, PeerRequest request) implements Query<PeerReply> {}

@@ -4,7 +4,7 @@ import dev.holdfast.swarm.core.cluster.ClusterFacts;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
-import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.peer.StateVersion;
 import dev.holdfast.swarm.core.time.Timed;
 import dev.holdfast.swarm.core.time.Timestamp;
@@ -137,7 +137,7 @@ public record RaftState(Optional<String> nodeId, Optional<String> clusterId, Sta
                 || poll.requestedAt().isBefore(leaderAgent.get().reportedAt())) {
             return 0;
         }
-        AgentReport report = leaderAgent.get().report();
+        Heartbeat report = leaderAgent.get().report();
         boolean matchesPoll = report.isFromNode(leader.get().id())
                 && report.swarm().clusterId().equals(cluster)
                 && report.seesLeader();

@@ -1,6 +1,6 @@
 package dev.holdfast.swarm.core.world;
 
-import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.time.Timestamp;
 import java.util.HashMap;
 import java.util.Map;
@@ -36,7 +36,7 @@ public record SignsOfLife(Map<String, Timestamp> lastSeen) {
         Map<String, Timestamp> next = new HashMap<>(lastSeen);
         next.keySet().removeIf(id -> !isAlive(id, world));
         reachableNodeIds.forEach(id -> next.put(id, world.now()));
-        for (AgentReport report : world.peerReports(KnownPeers.PRESENCE_TIMEOUT)) {
+        for (Heartbeat report : world.peerReports(KnownPeers.PRESENCE_TIMEOUT)) {
             if (report.containers().runningServices().isPresent()) {
                 report.containers().runningServices().get().forEach(id -> next.put(id, world.now()));
             }

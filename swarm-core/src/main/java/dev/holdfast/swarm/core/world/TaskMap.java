@@ -10,7 +10,7 @@ import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.cluster.Workload;
-import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.Heartbeat;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -342,7 +342,7 @@ public record TaskMap(
     /** Returns where the running containers keep their data, by node id and then by service id. */
     private Map<String, Map<String, DataLocation>> dataLocations(World world) {
         Map<String, Map<String, DataLocation>> byNode = new HashMap<>();
-        for (AgentReport report : world.peerReports(KnownPeers.PRESENCE_TIMEOUT)) {
+        for (Heartbeat report : world.peerReports(KnownPeers.PRESENCE_TIMEOUT)) {
             if (report.nodeId().isPresent()
                     && report.containers().dataLocations().isPresent()) {
                 byNode.put(

@@ -13,7 +13,7 @@ import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.config.SwarmConfig;
-import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.peer.HypotheticalLoss;
 import dev.holdfast.swarm.core.peer.StateVersion;
 import dev.holdfast.swarm.core.plan.Operation;
@@ -198,7 +198,7 @@ public record World(
         return peerReports(KnownPeers.PRESENCE_TIMEOUT).stream()
                 .filter(report -> report.isFromNode(node.id()))
                 .findFirst()
-                .map(AgentReport::containers)
+                .map(Heartbeat::containers)
                 .flatMap(containers -> containers
                         .runningServices()
                         .or(() -> containers.dataLocations().map(Map::keySet)));
@@ -218,7 +218,7 @@ public record World(
     public Gossip gossipWith(Set<String> gossipPeers) {
         Map<String, String> advertisedAddresses = new HashMap<>();
         for (KnownPeers.Peer peer : peers.all()) {
-            AgentReport.SwarmStatus status = peer.report().swarm();
+            Heartbeat.SwarmStatus status = peer.report().swarm();
             if (status.nodeId().isPresent() && status.nodeAddress().isPresent()) {
                 advertisedAddresses.put(
                         status.nodeId().get(), status.nodeAddress().get());
@@ -306,7 +306,7 @@ public record World(
     }
 
     /** Returns whether the reporting agent's node belongs to this node's cluster. */
-    public boolean isSameCluster(AgentReport report) {
+    public boolean isSameCluster(Heartbeat report) {
         Optional<String> ownClusterId = clusterId().or(persistentState.raftState()::clusterId);
         return (ownClusterId.isPresent() && ownClusterId.equals(report.swarm().clusterId()))
                 || report.nodeId().filter(this::isOtherManager).isPresent();
@@ -328,13 +328,13 @@ public record World(
     }
 
     /** Returns the reports younger than {@code maxAge} from all peers, including peers outside this cluster. */
-    public List<AgentReport> peerReports(Duration maxAge) {
+    public List<Heartbeat> peerReports(Duration maxAge) {
         return peers.reportsWithin(maxAge, now);
     }
 
     /** Returns the reports younger than {@code maxAge} from the peers in this node's cluster. */
-    public List<AgentReport> clusterReports(Duration maxAge) {
-        List<AgentReport> reports = new ArrayList<>(peerReports(maxAge));
+    public List<Heartbeat> clusterReports(Duration maxAge) {
+        List<Heartbeat> reports = new ArrayList<>(peerReports(maxAge));
         reports.removeIf(report -> !isSameCluster(report));
         return reports;
     }

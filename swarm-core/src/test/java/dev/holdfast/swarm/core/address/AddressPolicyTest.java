@@ -31,7 +31,7 @@ import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.finding.RootCauses;
 import dev.holdfast.swarm.core.finding.ServiceFindings;
-import dev.holdfast.swarm.core.gate.AgentReportFactory;
+import dev.holdfast.swarm.core.gate.HeartbeatFactory;
 import dev.holdfast.swarm.core.peer.AddressReport;
 import dev.holdfast.swarm.core.peer.AddressReport.ElectionRole;
 import dev.holdfast.swarm.core.peer.AddressReport.Kind;
@@ -220,7 +220,7 @@ class AddressPolicyTest {
                 nodes.stream()
                         .filter(other -> !other.equals(node) && !stoppedAgents.contains(other))
                         .forEach(other ->
-                                builder.receiveReports(AgentReportFactory.create(other.name, other.builder.world())));
+                                builder.receiveReports(HeartbeatFactory.create(other.name, other.builder.world())));
                 var router = new AddressReport.Router(VIP, kind, node.role, Optional.of(node.lanAddress));
                 builder.apply(new Observation.RoutersChanged(
                                 node.name,

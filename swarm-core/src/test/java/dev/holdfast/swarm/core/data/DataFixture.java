@@ -22,7 +22,7 @@ import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.finding.DataFindings;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.peer.AddressReport;
-import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.peer.StateVersion;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
@@ -229,12 +229,12 @@ final class DataFixture {
 
     /** Receives a report in which the host's agent claims to be the given node, and lists no services. */
     DataFixture agentReports(int hostNumber, String nodeId) {
-        return receiveReport(hostNumber, nodeId, AgentReport.Containers.EMPTY);
+        return receiveReport(hostNumber, nodeId, Heartbeat.Containers.EMPTY);
     }
 
     /** Receives a report in which the host's agent lists the services that run on the given node. */
     DataFixture agentReportsRunning(int hostNumber, String nodeId, String... services) {
-        var containers = new AgentReport.Containers(
+        var containers = new Heartbeat.Containers(
                 Optional.of(Set.of(services)),
                 /* dataLocations= */ Optional.empty(),
                 Set.of(),
@@ -244,7 +244,7 @@ final class DataFixture {
 
     /** Receives a report of where the host stores the data of db. */
     DataFixture agentReportsData(int hostNumber, DataLocation location) {
-        var containers = new AgentReport.Containers(
+        var containers = new Heartbeat.Containers(
                 /* runningServices= */ Optional.empty(),
                 Optional.of(Map.of("db", location)),
                 Set.of(),
@@ -252,11 +252,11 @@ final class DataFixture {
         return receiveReport(hostNumber, "m" + hostNumber, containers);
     }
 
-    private DataFixture receiveReport(int hostNumber, String nodeId, AgentReport.Containers containers) {
-        builder.receiveReports(new AgentReport(
+    private DataFixture receiveReport(int hostNumber, String nodeId, Heartbeat.Containers containers) {
+        builder.receiveReports(new Heartbeat(
                 "a" + hostNumber,
                 /* master= */ false,
-                new AgentReport.SwarmStatus(
+                new Heartbeat.SwarmStatus(
                         Optional.of(SwarmState.WORKER),
                         /* stateMillis= */ 0,
                         Optional.of(nodeId),
@@ -266,7 +266,7 @@ final class DataFixture {
                         StateVersion.INITIAL,
                         /* lastLogIndex= */ 0),
                 containers,
-                AgentReport.Healing.INITIAL,
+                Heartbeat.Healing.INITIAL,
                 AddressReport.EMPTY));
         return this;
     }

@@ -37,7 +37,7 @@ import dev.holdfast.swarm.core.config.HealConfig;
 import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.config.SwarmConfig;
 import dev.holdfast.swarm.core.config.Witness;
-import dev.holdfast.swarm.core.gate.AgentReportFactory;
+import dev.holdfast.swarm.core.gate.HeartbeatFactory;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.peer.StateVersion;
@@ -370,7 +370,7 @@ final class FakeCluster {
             for (Host host : others().toList()) {
                 boolean hasReport = host.agentRunning && host.plan != null;
                 if (hasReport) {
-                    builder.receiveReports(AgentReportFactory.create(host.agentName(), host.world()));
+                    builder.receiveReports(HeartbeatFactory.create(host.agentName(), host.world()));
                 } else {
                     builder.stopReports(host.agentName());
                 }

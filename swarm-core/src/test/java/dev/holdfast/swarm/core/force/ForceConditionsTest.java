@@ -130,7 +130,10 @@ class ForceConditionsTest {
         cluster.host1.addressChange = Optional.of(ADDRESS_CHANGE);
         cluster.loseHosts(2);
         cluster.assertRefusesAfter(LONGER_THAN_DELAY, Reason.ADDRESS_CHANGED);
-        assertThat(Diagnosis.find(cluster.host1.world()).orElseThrow().steps().getFirst())
+        assertThat(ManualRepair.find(cluster.host1.world())
+                        .orElseThrow()
+                        .steps()
+                        .getFirst())
                 .startsWith("sudo ip addr add 10.0.0.1/24 dev eth0");
 
         cluster.host1.addressChange = Optional.empty();

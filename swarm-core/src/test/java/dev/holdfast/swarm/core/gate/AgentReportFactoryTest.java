@@ -55,6 +55,6 @@ class AgentReportFactoryTest {
     }
 
     private Optional<Action> announcedAction() {
-        return AgentReportFactory.create("a1", builder.world()).healing().intent();
+        return HeartbeatFactory.create("a1", builder.world()).healing().intent();
     }
 }

@@ -18,7 +18,7 @@ import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.config.HealConfig.RejoinMode;
 import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.gate.Gate.Check;
-import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
@@ -139,7 +139,7 @@ class GateTest {
     }
 
     /** Sets up the executor's final check of a restart, in which m3's agent has replied with the given report. */
-    private static WorldBuilder atFinalCheck(WorldBuilder builder, Optional<AgentReport> reportOfM3) {
+    private static WorldBuilder atFinalCheck(WorldBuilder builder, Optional<Heartbeat> reportOfM3) {
         return builder.recordAction(RESTART, Result.RUNNING)
                 .stub(new Query.GetPeerReport("a2"), Optional.of(report(2, SwarmState.HAS_LEADER)))
                 .stub(new Query.GetPeerReport("a3"), reportOfM3);
@@ -378,7 +378,7 @@ class GateTest {
     @CsvSource({"a3, true", "worker, false"})
     void refusesNewClusterActionWhileManagersReportIsUnreadable(String agent, boolean refused) {
         World world = healthy()
-                .receiveReports(AgentReport.notUnderstood(agent))
+                .receiveReports(Heartbeat.notUnderstood(agent))
                 .runSeconds(1)
                 .world();
 

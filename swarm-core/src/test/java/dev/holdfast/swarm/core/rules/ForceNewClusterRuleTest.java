@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.holdfast.swarm.core.WorldBuilder;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.force.HealerSelection;
-import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.Heartbeat;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -29,11 +29,11 @@ class ForceNewClusterRuleTest {
                 .receiveReports(leaderlessManager(3, logEndOfA3))
                 .runSeconds(2);
         assertThat(HealerSelection.findDelegate(builder.world()))
-                .map(AgentReport::agent)
+                .map(Heartbeat::agent)
                 .contains(expectedDelegate);
     }
 
-    private static AgentReport leaderlessManager(int hostNumber, long lastLogIndex) {
+    private static Heartbeat leaderlessManager(int hostNumber, long lastLogIndex) {
         return new ManagerReportBuilder(hostNumber).lastLogIndex(lastLogIndex).build();
     }
 }

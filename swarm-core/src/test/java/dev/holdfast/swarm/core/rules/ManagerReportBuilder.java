@@ -4,14 +4,14 @@ import dev.holdfast.swarm.core.WorldBuilder;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.peer.AddressReport;
-import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.peer.ForceReport;
+import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.peer.StateVersion;
 import java.util.Optional;
 import java.util.Set;
 
 /**
- * Builds the {@link AgentReport} that another manager's agent sends, for tests. Host number N has the agent name aN,
+ * Builds the {@link Heartbeat} that another manager's agent sends, for tests. Host number N has the agent name aN,
  * the node id mN and the address 10.0.0.N. By default its manager has no leader, and no new cluster has ever been
  * forced.
  */
@@ -63,9 +63,9 @@ final class ManagerReportBuilder {
         return this;
     }
 
-    AgentReport build() {
+    Heartbeat build() {
         SwarmState state = leaderId.isPresent() ? SwarmState.HAS_LEADER : SwarmState.NO_LEADER;
-        AgentReport.SwarmStatus swarm = new AgentReport.SwarmStatus(
+        Heartbeat.SwarmStatus swarm = new Heartbeat.SwarmStatus(
                 Optional.of(state),
                 /* stateMillis= */ 0,
                 Optional.of("m" + hostNumber),
@@ -74,7 +74,7 @@ final class ManagerReportBuilder {
                 leaderId,
                 new StateVersion(epoch, RAFT_INDEX),
                 lastLogIndex);
-        AgentReport.Healing healing = new AgentReport.Healing(
+        Heartbeat.Healing healing = new Heartbeat.Healing(
                 RecoveryPolicy.GUARDED,
                 /* intent= */ Optional.empty(),
                 /* blocker= */ Optional.empty(),
@@ -82,7 +82,7 @@ final class ManagerReportBuilder {
                 forces,
                 clearedForRestart,
                 /* needsRestart= */ false);
-        return new AgentReport(
-                agent, /* master= */ false, swarm, AgentReport.Containers.EMPTY, healing, AddressReport.EMPTY);
+        return new Heartbeat(
+                agent, /* master= */ false, swarm, Heartbeat.Containers.EMPTY, healing, AddressReport.EMPTY);
     }
 }

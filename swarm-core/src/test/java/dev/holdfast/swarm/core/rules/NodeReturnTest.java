@@ -21,9 +21,9 @@ import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.finding.Findings;
-import dev.holdfast.swarm.core.gate.AgentReportFactory;
-import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.gate.HeartbeatFactory;
 import dev.holdfast.swarm.core.peer.ForceReport;
+import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
@@ -94,11 +94,11 @@ class NodeReturnTest {
     }
 
     private RecoveryFixture agentReports(String... runningServices) {
-        AgentReport worker = WorldBuilder.report(4, SwarmState.WORKER);
-        var containers = new AgentReport.Containers(
+        Heartbeat worker = WorldBuilder.report(4, SwarmState.WORKER);
+        var containers = new Heartbeat.Containers(
                 Optional.of(Set.of(runningServices)), Optional.empty(), Set.of(), /* unreadyTasks= */ Set.of());
         host.builder.receiveReports(
-                new AgentReport("a4", false, worker.swarm(), containers, worker.healing(), worker.serving()));
+                new Heartbeat("a4", false, worker.swarm(), containers, worker.healing(), worker.serving()));
         return host;
     }
 
@@ -406,16 +406,14 @@ class NodeReturnTest {
         host.switchToObservePolicy().builder.withDocker(SwarmState.WORKER);
         host.gossipPeers = Set.of("10.0.0.2", "10.0.0.3");
 
-        assertThat(AgentReportFactory.create("a1", host.runSeconds(60).builder.world())
+        assertThat(HeartbeatFactory.create("a1", host.runSeconds(60).builder.world())
                         .healing()
                         .needsRestart())
                 .isFalse();
     }
 
     private static Set<String> nodesToldToRestart(RecoveryFixture manager) {
-        return AgentReportFactory.create("a1", manager.builder.world())
-                .healing()
-                .clearedForRestart();
+        return HeartbeatFactory.create("a1", manager.builder.world()).healing().clearedForRestart();
     }
 
     @Test
@@ -578,9 +576,7 @@ class NodeReturnTest {
 
         assertThat(host.runSeconds(60).actionLog()).isEmpty();
         assertThat(findings(FindingCode.OVERLAY_BROKEN)).hasSize(count);
-        assertThat(AgentReportFactory.create("a1", host.builder.world())
-                        .healing()
-                        .needsRestart())
+        assertThat(HeartbeatFactory.create("a1", host.builder.world()).healing().needsRestart())
                 .isEqualTo(count > 0);
 
         host.builder.receiveReports(
@@ -592,9 +588,9 @@ class NodeReturnTest {
     @CsvSource({"GUARDED, true, drain host4", "MANUAL, true, drain host4", "OBSERVE, true, ''", "GUARDED, false, ''"})
     void drainsWorkerThatAsksForItIfARestartCanHelp(RecoveryPolicy policy, boolean gossipPortOpen, String actions) {
         host.reachableNodes = gossipPortOpen ? Set.of("m2", "m3", "m4") : Set.of("m2", "m3");
-        AgentReport worker = WorldBuilder.report(4, SwarmState.WORKER);
+        Heartbeat worker = WorldBuilder.report(4, SwarmState.WORKER);
         host.putNode(new NodeBuilder(4).build());
-        var asks = new AgentReport.Healing(
+        var asks = new Heartbeat.Healing(
                 policy,
                 Optional.empty(),
                 Optional.empty(),
@@ -603,7 +599,7 @@ class NodeReturnTest {
                 Set.of(),
                 /* needsRestart= */ true);
         host.builder.receiveReports(
-                new AgentReport("a4", false, worker.swarm(), worker.containers(), asks, worker.serving()));
+                new Heartbeat("a4", false, worker.swarm(), worker.containers(), asks, worker.serving()));
 
         assertThat(host.runSeconds(5).actionLog()).isEqualTo(actions);
         host.tasks.add(new TaskBuilder("next", "db")
@@ -618,14 +614,14 @@ class NodeReturnTest {
 
     /** Makes the agent of a worker report its running services, and ask for a drain to restart Docker. */
     private RecoveryFixture workerAsksForDrain(String... runningServices) {
-        var containers = new AgentReport.Containers(
+        var containers = new Heartbeat.Containers(
                 Optional.of(Set.of(runningServices)), Optional.empty(), Set.of(), /* unreadyTasks= */ Set.of());
         return asksForDrain(WorldBuilder.report(4, SwarmState.WORKER), containers);
     }
 
-    private RecoveryFixture asksForDrain(AgentReport agent, AgentReport.Containers containers) {
+    private RecoveryFixture asksForDrain(Heartbeat agent, Heartbeat.Containers containers) {
         host.reachableNodes = Set.of("m2", "m3", "m4");
-        var asks = new AgentReport.Healing(
+        var asks = new Heartbeat.Healing(
                 RecoveryPolicy.GUARDED,
                 Optional.empty(),
                 Optional.empty(),
@@ -634,7 +630,7 @@ class NodeReturnTest {
                 Set.of(),
                 /* needsRestart= */ true);
         host.builder.receiveReports(
-                new AgentReport(agent.agent(), false, agent.swarm(), containers, asks, agent.serving()));
+                new Heartbeat(agent.agent(), false, agent.swarm(), containers, asks, agent.serving()));
         return host;
     }
 
@@ -681,14 +677,14 @@ class NodeReturnTest {
     @Test
     void followerDrainsTheLeaderOnRequest() {
         followHost2().gossipPeers = Set.of("10.0.0.1", "10.0.0.3", "10.0.0.4");
-        asksForDrain(new ManagerReportBuilder(2).leader("m2").build(), AgentReport.Containers.EMPTY);
+        asksForDrain(new ManagerReportBuilder(2).leader("m2").build(), Heartbeat.Containers.EMPTY);
 
         assertThat(host.runSeconds(30).actionLog()).isEqualTo("drain host2");
     }
 
     @Test
     void drainsManagerOnRequestOnlyIfItIsMissingFromTheGossip() {
-        asksForDrain(new ManagerReportBuilder(2).leader("m1").build(), AgentReport.Containers.EMPTY);
+        asksForDrain(new ManagerReportBuilder(2).leader("m1").build(), Heartbeat.Containers.EMPTY);
         assertThat(host.runSeconds(60).actionLog()).isEmpty();
 
         host.gossipPeers = Set.of("10.0.0.1", "10.0.0.3", "10.0.0.4");

@@ -20,7 +20,7 @@ import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.finding.PartitionFindings;
-import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.world.PartitionDetector;
 import dev.holdfast.swarm.core.world.Query;
 import java.net.InetAddress;
@@ -234,8 +234,8 @@ class PartitionTest {
     void detectsRivalByPolicyOfUnreachableManager(
             RecoveryPolicy ownPolicy, RecoveryPolicy policyOfM2, boolean expected) {
         policy = ownPolicy;
-        AgentReport usual = WorldBuilder.report(2, SwarmState.HAS_LEADER);
-        AgentReport.Healing healing = new AgentReport.Healing(
+        Heartbeat usual = WorldBuilder.report(2, SwarmState.HAS_LEADER);
+        Heartbeat.Healing healing = new Heartbeat.Healing(
                 policyOfM2,
                 /* intent= */ Optional.empty(),
                 /* blocker= */ Optional.empty(),
@@ -243,7 +243,7 @@ class PartitionTest {
                 usual.healing().forces(),
                 /* clearedForRestart= */ Set.of(),
                 /* needsRestart= */ false);
-        builder.receiveReports(new AgentReport(
+        builder.receiveReports(new Heartbeat(
                 usual.agent(), usual.master(), usual.swarm(), usual.containers(), healing, usual.serving()));
         partitionNetwork();
         builder.stopReports(usual.agent());

@@ -23,8 +23,8 @@ import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.finding.Findings;
-import dev.holdfast.swarm.core.peer.AgentReport;
 import dev.holdfast.swarm.core.peer.ForceReport;
+import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
@@ -583,10 +583,10 @@ class RecoveryTest {
     }
 
     private void workerReports(boolean needsRestart) {
-        AgentReport worker = WorldBuilder.report(4, SwarmState.WORKER);
-        var noTasks = new AgentReport.Containers(
+        Heartbeat worker = WorldBuilder.report(4, SwarmState.WORKER);
+        var noTasks = new Heartbeat.Containers(
                 Optional.of(Set.of()), /* dataLocations= */ Optional.empty(), Set.of(), /* unreadyTasks= */ Set.of());
-        var healing = new AgentReport.Healing(
+        var healing = new Heartbeat.Healing(
                 RecoveryPolicy.GUARDED,
                 /* intent= */ Optional.empty(),
                 /* blocker= */ Optional.empty(),
@@ -595,7 +595,7 @@ class RecoveryTest {
                 /* clearedForRestart= */ Set.of(),
                 needsRestart);
         host.builder.receiveReports(
-                new AgentReport(worker.agent(), worker.master(), worker.swarm(), noTasks, healing, worker.serving()));
+                new Heartbeat(worker.agent(), worker.master(), worker.swarm(), noTasks, healing, worker.serving()));
     }
 
     private Set<String> clearedForRestart() {

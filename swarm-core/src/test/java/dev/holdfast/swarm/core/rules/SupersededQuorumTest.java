@@ -12,7 +12,7 @@ import dev.holdfast.swarm.core.cluster.DroppedChange;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.PartitionFindings;
-import dev.holdfast.swarm.core.gate.AgentReportFactory;
+import dev.holdfast.swarm.core.gate.HeartbeatFactory;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.Query;
@@ -95,7 +95,7 @@ class SupersededQuorumTest {
         assertThat(builder.world().persistentState().lostManagers().lost()).isEmpty();
         WorldBuilder worker = new WorldBuilder()
                 .withDocker(SwarmState.WORKER)
-                .receiveReports(AgentReportFactory.create("a1", builder.world()));
+                .receiveReports(HeartbeatFactory.create("a1", builder.world()));
         assertThat(findingsText(worker)).matches(expectedPattern);
     }
 

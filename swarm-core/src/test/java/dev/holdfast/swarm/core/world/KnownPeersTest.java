@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.core.WorldBuilder;
 import dev.holdfast.swarm.core.cluster.SwarmState;
-import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.time.Timestamp;
 import java.time.Duration;
 import java.time.Instant;
@@ -27,9 +27,9 @@ class KnownPeersTest {
 
     private static final KnownPeers.Peer HEALTHY_PEER = KnownPeers.Peer.of(report(SwarmState.HAS_LEADER), START);
     /** The report of an agent whose polls of Docker hang. */
-    private static final AgentReport DOCKER_HANGS_REPORT = report(/* state= */ null);
+    private static final Heartbeat DOCKER_HANGS_REPORT = report(/* state= */ null);
 
-    private static AgentReport report(SwarmState state) {
+    private static Heartbeat report(SwarmState state) {
         int peerHost = 2;
         return WorldBuilder.report(peerHost, state);
     }

@@ -13,14 +13,15 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * The state that each agent sends to all other agents every second. Agents use these reports to decide which host
- * recovers the Swarm, and which host should own each VIP.
+ * The report that each agent sends to all other agents every second. Agents use it to decide which host recovers the
+ * Swarm, and which host should own each VIP. It has only the facts for those decisions: the status that operators see
+ * is a separate message, which no decision about the Swarm or a VIP depends on.
  *
  * @param agent the agent's unique name, from {@code holdfast.node}
  * @param master whether the agent is the VRRP MASTER of a VIP
  * @param serving how well the host can serve each VIP
  */
-public record AgentReport(
+public record Heartbeat(
         String agent,
         boolean master,
         SwarmStatus swarm,
@@ -148,7 +149,7 @@ public record AgentReport(
     }
 
     /** Returns the placeholder for a report that cannot be decoded. It only shows that the agent is alive. */
-    public static AgentReport notUnderstood(String agent) {
+    public static Heartbeat notUnderstood(String agent) {
         Healing blocked = new Healing(
                 RecoveryPolicy.GUARDED,
                 /* intent= */ Optional.empty(),
@@ -157,7 +158,7 @@ public record AgentReport(
                 ForceReport.EMPTY,
                 /* clearedForRestart= */ Set.of(),
                 /* needsRestart= */ false);
-        return new AgentReport(
+        return new Heartbeat(
                 agent, /* master= */ false, SwarmStatus.INITIAL, Containers.EMPTY, blocked, AddressReport.EMPTY);
     }
 

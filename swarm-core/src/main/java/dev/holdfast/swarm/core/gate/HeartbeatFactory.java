@@ -7,7 +7,7 @@ import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.force.HealBlockers;
 import dev.holdfast.swarm.core.peer.AddressReport;
-import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.recovery.NodeHolds;
 import dev.holdfast.swarm.core.recovery.Recovery;
 import dev.holdfast.swarm.core.recovery.RejoinGossipRule;
@@ -18,24 +18,24 @@ import dev.holdfast.swarm.core.world.World;
 import java.util.List;
 import java.util.Optional;
 
-/** Builds the {@link AgentReport} that this agent sends to its peers every second. */
-public final class AgentReportFactory {
+/** Builds the {@link Heartbeat} that this agent sends to its peers every second. */
+public final class HeartbeatFactory {
 
-    private AgentReportFactory() {}
+    private HeartbeatFactory() {}
 
     /** Returns the report of an agent on which Swarm support is disabled. */
-    public static AgentReport withoutSwarm(String agent, boolean master) {
-        return new AgentReport(
+    public static Heartbeat withoutSwarm(String agent, boolean master) {
+        return new Heartbeat(
                 agent,
                 master,
-                AgentReport.SwarmStatus.INITIAL,
-                AgentReport.Containers.EMPTY,
-                AgentReport.Healing.INITIAL,
+                Heartbeat.SwarmStatus.INITIAL,
+                Heartbeat.Containers.EMPTY,
+                Heartbeat.Healing.INITIAL,
                 AddressReport.EMPTY);
     }
 
-    public static AgentReport create(String agent, World world) {
-        return new AgentReport(
+    public static Heartbeat create(String agent, World world) {
+        return new Heartbeat(
                 agent,
                 world.responsibilities().isMaster(),
                 swarmStatus(world),
@@ -44,7 +44,7 @@ public final class AgentReportFactory {
                 world.addressTracking().report());
     }
 
-    private static AgentReport.SwarmStatus swarmStatus(World world) {
+    private static Heartbeat.SwarmStatus swarmStatus(World world) {
         Optional<SwarmSnapshot> snapshot = world.docker().snapshot();
         Optional<SwarmSnapshot> fresh = freshSnapshot(world);
         long stateMillis = world.docker()
@@ -56,7 +56,7 @@ public final class AgentReportFactory {
         // state.
         long lastLogIndex =
                 world.docker().is(SwarmState.NO_LEADER) ? LocalFacts.of(world).lastIndex() : 0;
-        return new AgentReport.SwarmStatus(
+        return new Heartbeat.SwarmStatus(
                 fresh.map(SwarmSnapshot::state),
                 stateMillis,
                 snapshot.flatMap(SwarmSnapshot::nodeId),
@@ -67,7 +67,7 @@ public final class AgentReportFactory {
                 lastLogIndex);
     }
 
-    private static AgentReport.Containers containers(World world) {
+    private static Heartbeat.Containers containers(World world) {
         Optional<List<TaskContainer>> containers = world.successfulResult(new Query.ListTaskContainers());
         // While there is a leader, Swarm's task list shows what runs where, so the report can omit the services. The
         // exception is a node that Holdfast has drained: it may still run tasks that were started by a leader whose
@@ -78,15 +78,15 @@ public final class AgentReportFactory {
                                 .filter(SwarmNode::isDrainedByHoldfast)
                                 .isPresent())
                 .isPresent();
-        return new AgentReport.Containers(
+        return new Heartbeat.Containers(
                 listsServices ? containers.map(TaskContainer::serviceIds) : Optional.empty(),
                 containers.map(TaskContainer::dataByService),
                 world.sharedVolumes().keySet(),
                 TaskContainer.unreadyTaskIds(world.containers()));
     }
 
-    private static AgentReport.Healing healing(World world) {
-        return new AgentReport.Healing(
+    private static Heartbeat.Healing healing(World world) {
+        return new Heartbeat.Healing(
                 world.policy(),
                 world.history().announcedAction(world.now()),
                 HealBlockers.findReasonToDelegate(world),

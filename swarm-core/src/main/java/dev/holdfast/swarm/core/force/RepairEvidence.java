@@ -3,7 +3,7 @@ package dev.holdfast.swarm.core.force;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
-import dev.holdfast.swarm.core.peer.AgentReport;
+import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.peer.StateVersion;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.time.Timed;
@@ -17,7 +17,7 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
- * The input of a {@link Diagnosis}: what the agent knows about this node besides Docker's latest state.
+ * The input of a {@link ManualRepair}: what the agent knows about this node besides Docker's latest state.
  *
  * @param self this node in the list of managers; empty if it is not known as a manager
  * @param otherManagers the other managers, as the last leader listed them
@@ -34,7 +34,7 @@ import java.util.function.Predicate;
  *     Swarm, but then refuse to start a Swarm node ({@code Config.IsSwarmCompatible} in Moby)
  * @param dataDirectory Docker's data directory ({@code data-root})
  */
-record DiagnosisEvidence(
+record RepairEvidence(
         Optional<Manager> self,
         List<Manager> otherManagers,
         Optional<String> agentWithLeader,
@@ -71,7 +71,7 @@ record DiagnosisEvidence(
                 && !hasLastForceFailed(world);
     }
 
-    static DiagnosisEvidence of(World world) {
+    static RepairEvidence of(World world) {
         Timed<DockerState.PollResult> poll = world.docker().lastPoll().orElseThrow();
         LocalFacts local = LocalFacts.of(world);
         RaftState raftState = world.persistentState().raftState();
@@ -84,10 +84,10 @@ record DiagnosisEvidence(
                 world.docker().is(SwarmState.INACTIVE) ? hasRaftLog : poll.wasUnchangedFor(FORCE_SETTLE_TIME);
         boolean forceFailed = hasLastForceFailed(world) && seemsStuck;
         boolean diskFull = local.freeBytes() < RAFT_FILE_BYTES;
-        return new DiagnosisEvidence(
+        return new RepairEvidence(
                 world.ownManager(),
                 world.otherManagers(),
-                findAgentIfLeaderless(world, AgentReport::seesLeader),
+                findAgentIfLeaderless(world, Heartbeat::seesLeader),
                 findAgentIfLeaderless(
                         world,
                         report -> report.runsWithoutLeader() && mayBeNewer(report.stateVersion(), raftState.version())),
@@ -116,13 +116,13 @@ record DiagnosisEvidence(
                 .isPresent();
     }
 
-    private static Optional<String> findAgentIfLeaderless(World world, Predicate<AgentReport> filter) {
+    private static Optional<String> findAgentIfLeaderless(World world, Predicate<Heartbeat> filter) {
         if (world.hasLeader()) {
             return Optional.empty();
         }
         return world.clusterReports(SwarmSnapshot.MAX_AGE).stream()
                 .filter(filter)
-                .map(AgentReport::agent)
+                .map(Heartbeat::agent)
                 .findFirst();
     }
 }

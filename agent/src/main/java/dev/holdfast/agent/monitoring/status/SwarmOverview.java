@@ -19,7 +19,7 @@ import java.util.stream.Stream;
  * @param warning why the leader and the nodes' states may be out of date
  * @param recovery the quorum recovery that is in progress, if any
  */
-public record SwarmSummary(
+public record SwarmOverview(
         String source,
         String description,
         Optional<String> leader,
@@ -31,14 +31,14 @@ public record SwarmSummary(
     public record RunningRecovery(String host, List<RecoveryReport.Step> steps) {}
 
     /** Summarizes the hosts' reports. Returns empty if none of the hosts is in a Swarm. */
-    static Optional<SwarmSummary> of(Presence presence) {
+    static Optional<SwarmOverview> of(Presence presence) {
         return selectSource(presence.agents(), presence.now()).map(source -> {
             SwarmReport swarm = source.swarm().orElseThrow();
             Optional<String> leader = swarm.membership().leader();
             Optional<String> warning = leader.flatMap(_ -> findWarning(source, presence));
-            return new SwarmSummary(
+            return new SwarmOverview(
                     source.name(),
-                    swarm.lastPoll().state().map(SwarmSummary::describe).orElse("not checked yet"),
+                    swarm.lastPoll().state().map(SwarmOverview::describe).orElse("not checked yet"),
                     leader,
                     faultTolerance(presence.views()).filter(_ -> leader.isPresent() && warning.isEmpty()),
                     warning,

@@ -6,7 +6,7 @@ import dev.holdfast.agent.cluster.peers.PeersStatus;
 import dev.holdfast.agent.failover.notify.HookCounters;
 import dev.holdfast.agent.failover.track.TrackerEffect;
 import dev.holdfast.agent.failover.track.TrackerStatus;
-import dev.holdfast.agent.monitoring.status.AgentStatus;
+import dev.holdfast.agent.monitoring.status.AgentSnapshot;
 import dev.holdfast.agent.monitoring.status.AlertStatus;
 import dev.holdfast.agent.monitoring.status.HttpRefusal;
 import dev.holdfast.agent.monitoring.status.PlannedWork;
@@ -45,21 +45,21 @@ import java.util.Optional;
 import java.util.Set;
 
 /** Sample snapshots of an agent that is the VRRP MASTER, with non-zero counters, for tests of the metrics. */
-final class SampleAgentStatus {
+final class SampleAgentSnapshot {
     private static final TrackerStatus FAILED_SCRIPT =
             new TrackerStatus("api", TrackerKind.SCRIPT, RiseFall.State.DOWN, 0, Optional.of("exit status 1"));
 
-    private SampleAgentStatus() {}
+    private SampleAgentSnapshot() {}
 
     /** Returns a status in which the Swarm has no leader and one tracker has no result yet. */
-    static AgentStatus withoutLeader() {
+    static AgentSnapshot withoutLeader() {
         TrackerStatus unknown = new TrackerStatus(
                 "eth5", TrackerKind.INTERFACE, RiseFall.State.UNKNOWN, /* value= */ 0, /* detail= */ Optional.empty());
         return create(unknown, WorldFixtures.inState(SwarmState.NO_LEADER));
     }
 
     /** Returns a status that yields at least one sample of every metric. */
-    static AgentStatus withAllMetrics() {
+    static AgentSnapshot withAllMetrics() {
         TrackerStatus file = new TrackerStatus("load", TrackerKind.FILE, RiseFall.State.UP, 7, Optional.of("7"));
         var serviceAddress = new AddressReport.Router(
                 "10.0.0.53", AddressReport.Kind.SERVICE, AddressReport.ElectionRole.OUT, Optional.empty());
@@ -71,13 +71,13 @@ final class SampleAgentStatus {
                 file, WorldFixtures.withQueryResult(world, new Query.ListServices(), new ApiReply.Ok<>(noServices)));
     }
 
-    private static AgentStatus create(TrackerStatus secondTracker, World world) {
-        return new AgentStatus(
+    private static AgentSnapshot create(TrackerStatus secondTracker, World world) {
+        return new AgentSnapshot(
                 "cube01",
                 "1.2.3",
-                new AgentStatus.Configuration(
+                new AgentSnapshot.Configuration(
                         "holdfast.conf", /* warnings= */ List.of(), /* reloadError= */ Optional.empty()),
-                List.of(new AgentStatus.Instance(
+                List.of(new AgentSnapshot.Instance(
                         masterInstance(),
                         List.of(new TrackerEffect(
                                 FAILED_SCRIPT, /* weight= */ -10, /* points= */ -10, /* fault= */ false)))),
@@ -96,7 +96,7 @@ final class SampleAgentStatus {
                 AlertStatus.OFF,
                 /* settings= */ List.of(),
                 new PlannedWork(/* inMaintenance= */ false, /* members= */ List.of(), /* absent= */ Set.of()),
-                new AgentStatus.ProcessCounters(
+                new AgentSnapshot.ProcessCounters(
                         /* reloads= */ 1,
                         /* reloadsRefused= */ 2,
                         /* logLinesDropped= */ 3,

@@ -14,15 +14,14 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A problem of this Swarm node that needs a manual repair, with the shell commands for the operator. Neither waiting
- * nor a forced recovery alone fixes such a problem. A diagnosis becomes a finding, and prevents this host from
- * recovering the Swarm.
+ * A repair of this Swarm node that only the operator can make, with the shell commands for it. Neither waiting nor a
+ * forced recovery alone fixes the problem. It becomes a finding, and prevents this host from recovering the Swarm.
  *
  * @param reason the kind of problem
  * @param detail text to append to the reason; may be empty
  * @param steps the commands, in order; a {@code #} comment explains a command or names the host to run it on
  */
-public record Diagnosis(Reason reason, Optional<String> detail, List<String> steps) {
+public record ManualRepair(Reason reason, Optional<String> detail, List<String> steps) {
     private static final String STOP_DOCKER = "sudo systemctl stop docker.socket docker";
     private static final String START_DOCKER = "sudo systemctl start docker";
     private static final String RESTART_DOCKER = "sudo systemctl restart docker";
@@ -30,20 +29,20 @@ public record Diagnosis(Reason reason, Optional<String> detail, List<String> ste
             List.of("sudo docker swarm leave --force   # stops all tasks on this host");
 
     /** Replaces control characters, so that a peer's name cannot inject a command. */
-    public Diagnosis {
+    public ManualRepair {
         steps = steps.stream().map(step -> step.replaceAll("\\p{Cc}", "?")).toList();
     }
 
     /** Diagnoses this node. Returns empty if no known problem matches. */
-    public static Optional<Diagnosis> find(World world) {
+    public static Optional<ManualRepair> find(World world) {
         Optional<SwarmSnapshot> snapshot = world.docker().snapshot();
-        if (snapshot.isEmpty() || DiagnosisEvidence.hasNoSymptoms(world)) {
+        if (snapshot.isEmpty() || RepairEvidence.hasNoSymptoms(world)) {
             return Optional.empty();
         }
-        return find(snapshot.get(), DiagnosisEvidence.of(world));
+        return find(snapshot.get(), RepairEvidence.of(world));
     }
 
-    static Optional<Diagnosis> find(SwarmSnapshot snapshot, DiagnosisEvidence facts) {
+    static Optional<ManualRepair> find(SwarmSnapshot snapshot, RepairEvidence facts) {
         return switch (snapshot.state()) {
             case BROKEN, DOCKER_DOWN -> diagnoseBrokenNode(snapshot, facts);
             case WORKER -> diagnoseWorker(snapshot, facts);
@@ -58,19 +57,19 @@ public record Diagnosis(Reason reason, Optional<String> detail, List<String> ste
         return reason.explain(detail);
     }
 
-    private static Optional<Diagnosis> diagnoseBrokenNode(SwarmSnapshot snapshot, DiagnosisEvidence facts) {
+    private static Optional<ManualRepair> diagnoseBrokenNode(SwarmSnapshot snapshot, RepairEvidence facts) {
         if (snapshot.hasFault(DockerFault.CERTIFICATE_EXPIRED)) {
             return Optional.of(
-                    new Diagnosis(Reason.CERTIFICATE_EXPIRED, Optional.empty(), renewCertificateSteps(facts)));
+                    new ManualRepair(Reason.CERTIFICATE_EXPIRED, Optional.empty(), renewCertificateSteps(facts)));
         }
         if (snapshot.hasFault(DockerFault.CLOCK_WRONG)) {
             List<String> steps = List.of(
                     "sudo timedatectl set-ntp true   # then wait until date shows the correct time", RESTART_DOCKER);
-            return Optional.of(new Diagnosis(Reason.CLOCK_WRONG, Optional.empty(), steps));
+            return Optional.of(new ManualRepair(Reason.CLOCK_WRONG, Optional.empty(), steps));
         }
         if (snapshot.hasFault(DockerFault.RAFT_STATE_DAMAGED)) {
             return Optional.of(
-                    new Diagnosis(Reason.RAFT_STATE_DAMAGED, Optional.empty(), replaceRaftStateSteps(facts)));
+                    new ManualRepair(Reason.RAFT_STATE_DAMAGED, Optional.empty(), replaceRaftStateSteps(facts)));
         }
         // A firewall can cause such an error too, so it counts only if the address has really changed.
         boolean isAddressFault =
@@ -81,20 +80,20 @@ public record Diagnosis(Reason reason, Optional<String> detail, List<String> ste
         return snapshot.isStuck() ? Optional.of(dockerStuck()) : Optional.empty();
     }
 
-    private static Optional<Diagnosis> diagnoseWorker(SwarmSnapshot snapshot, DiagnosisEvidence facts) {
+    private static Optional<ManualRepair> diagnoseWorker(SwarmSnapshot snapshot, RepairEvidence facts) {
         boolean wasManager = facts.self().isPresent();
         if (wasManager) {
             // A failed forced recovery can leave a manager running as a worker until Docker restarts.
             return facts.forceFailed() ? Optional.of(dockerStuck()) : Optional.empty();
         }
         return facts.addressChange()
-                .map(change -> new Diagnosis(
+                .map(change -> new ManualRepair(
                         Reason.ADDRESS_CHANGED,
                         Optional.of(change.describe()),
                         rejoinAsWorkerSteps(facts, snapshot.nodeId().orElse("NODE"))));
     }
 
-    private static Optional<Diagnosis> diagnoseRunningManager(SwarmSnapshot snapshot, DiagnosisEvidence facts) {
+    private static Optional<ManualRepair> diagnoseRunningManager(SwarmSnapshot snapshot, RepairEvidence facts) {
         // If other managers still reach this node, its old address is forwarded (NAT) and not lost.
         boolean reachedByOthers = snapshot.state() == SwarmState.HAS_LEADER
                 && !facts.otherManagers().isEmpty();
@@ -110,12 +109,12 @@ public record Diagnosis(Reason reason, Optional<String> detail, List<String> ste
         return facts.missingRaftEntries() > 0 ? Optional.of(raftStateOutdated(facts)) : Optional.empty();
     }
 
-    private static Diagnosis dockerStuck() {
-        return new Diagnosis(Reason.DOCKER_STUCK, Optional.empty(), List.of(RESTART_DOCKER));
+    private static ManualRepair dockerStuck() {
+        return new ManualRepair(Reason.DOCKER_STUCK, Optional.empty(), List.of(RESTART_DOCKER));
     }
 
-    private static Diagnosis liveRestoreEnabled() {
-        return new Diagnosis(
+    private static ManualRepair liveRestoreEnabled() {
+        return new ManualRepair(
                 Reason.LIVE_RESTORE,
                 Optional.empty(),
                 List.of(
@@ -123,8 +122,8 @@ public record Diagnosis(Reason reason, Optional<String> detail, List<String> ste
                         "sudo systemctl reload docker"));
     }
 
-    private static Diagnosis diskFull(DiagnosisEvidence facts) {
-        return new Diagnosis(
+    private static ManualRepair diskFull(RepairEvidence facts) {
+        return new ManualRepair(
                 Reason.DISK_FULL,
                 Optional.empty(),
                 List.of(
@@ -136,7 +135,7 @@ public record Diagnosis(Reason reason, Optional<String> detail, List<String> ste
      * Returns the safest way to get a new certificate. In order of preference, that is to rejoin if a leader exists, to
      * recover the Swarm on a manager that may have newer state, or to force a new cluster on this node.
      */
-    private static List<String> renewCertificateSteps(DiagnosisEvidence facts) {
+    private static List<String> renewCertificateSteps(RepairEvidence facts) {
         String swarmDirectory = facts.dataDirectory() + "/swarm";
         List<String> steps = new ArrayList<>();
         // Without a valid certificate Docker does not report the node's role, and the saved role may be stale.
@@ -158,7 +157,7 @@ public record Diagnosis(Reason reason, Optional<String> detail, List<String> ste
     }
 
     /** Returns the steps that back up the Swarm directory, force a new cluster here, and rejoin the other managers. */
-    private static List<String> forceWithNewCertificateSteps(DiagnosisEvidence facts, String swarmDirectory) {
+    private static List<String> forceWithNewCertificateSteps(RepairEvidence facts, String swarmDirectory) {
         List<String> steps = new ArrayList<>();
         boolean alone = isOnlyManager(facts);
         String others = facts.otherManagers().isEmpty()
@@ -192,11 +191,11 @@ public record Diagnosis(Reason reason, Optional<String> detail, List<String> ste
      * Returns whether this node is known to be the only manager. An empty list of other managers is not enough,
      * because an agent that has never seen a leader knows no managers at all.
      */
-    private static boolean isOnlyManager(DiagnosisEvidence facts) {
+    private static boolean isOnlyManager(RepairEvidence facts) {
         return facts.self().isPresent() && facts.otherManagers().isEmpty();
     }
 
-    private static List<String> replaceRaftStateSteps(DiagnosisEvidence facts) {
+    private static List<String> replaceRaftStateSteps(RepairEvidence facts) {
         String swarmDirectory = facts.dataDirectory() + "/swarm";
         if (isOnlyManager(facts)) {
             return List.of(
@@ -214,8 +213,8 @@ public record Diagnosis(Reason reason, Optional<String> detail, List<String> ste
                         START_DOCKER));
     }
 
-    private static Diagnosis raftStateOutdated(DiagnosisEvidence facts) {
-        return new Diagnosis(
+    private static ManualRepair raftStateOutdated(RepairEvidence facts) {
+        return new ManualRepair(
                 Reason.RAFT_STATE_FROM_BACKUP,
                 Optional.of(facts.missingRaftEntries() + " changes are missing"),
                 List.of(
@@ -224,14 +223,14 @@ public record Diagnosis(Reason reason, Optional<String> detail, List<String> ste
                         "sudo holdfast heal now   # only if those managers are permanently lost, because this discards the missing changes"));
     }
 
-    private static Diagnosis addressChanged(LocalFacts.AddressChange change, DiagnosisEvidence facts) {
+    private static ManualRepair addressChanged(LocalFacts.AddressChange change, RepairEvidence facts) {
         List<String> steps = facts.agentWithLeader().isPresent()
                 ? rejoinSteps(facts, LEAVE_SWARM)
                 : restoreAddressSteps(change, facts);
-        return new Diagnosis(Reason.ADDRESS_CHANGED, Optional.of(change.describe()), steps);
+        return new ManualRepair(Reason.ADDRESS_CHANGED, Optional.of(change.describe()), steps);
     }
 
-    private static List<String> restoreAddressSteps(LocalFacts.AddressChange change, DiagnosisEvidence facts) {
+    private static List<String> restoreAddressSteps(LocalFacts.AddressChange change, RepairEvidence facts) {
         String prefixLength = change.oldAddress() instanceof Inet6Address ? "/64" : "/24";
         String addAddress = "sudo ip addr add " + change.oldAddress().getHostAddress() + prefixLength + " dev "
                 + change.interfaceName() + "   # use the original prefix length";
@@ -245,7 +244,7 @@ public record Diagnosis(Reason reason, Optional<String> detail, List<String> ste
     }
 
     /** Returns the steps to leave a working Swarm and join it again as a manager. */
-    private static List<String> rejoinSteps(DiagnosisEvidence facts, List<String> leaveSteps) {
+    private static List<String> rejoinSteps(RepairEvidence facts, List<String> leaveSteps) {
         String onManager = "   # on " + facts.agentWithLeader().orElse("a manager where docker node ls works");
         List<String> steps = new ArrayList<>();
         boolean mayBeOnlyManager = facts.self().isEmpty();
@@ -263,7 +262,7 @@ public record Diagnosis(Reason reason, Optional<String> detail, List<String> ste
         return steps;
     }
 
-    private static List<String> rejoinAsWorkerSteps(DiagnosisEvidence facts, String nodeId) {
+    private static List<String> rejoinAsWorkerSteps(RepairEvidence facts, String nodeId) {
         return List.of(
                 "sudo docker node ls   # on a manager; continue only if this node is listed as Down and will not get its old address back",
                 "sudo docker swarm join-token worker   # on a manager",
@@ -274,11 +273,11 @@ public record Diagnosis(Reason reason, Optional<String> detail, List<String> ste
                         + "   # on a manager, after you have copied its labels to the new node");
     }
 
-    private static String idOrPlaceholder(DiagnosisEvidence facts) {
+    private static String idOrPlaceholder(RepairEvidence facts) {
         return facts.self().map(Manager::id).orElse("NODE");
     }
 
-    private static String addressOrPlaceholder(DiagnosisEvidence facts) {
+    private static String addressOrPlaceholder(RepairEvidence facts) {
         return facts.addressChange()
                 .map(change -> change.newAddress().getHostAddress())
                 .or(() -> facts.self().flatMap(Manager::endpoint).map(Endpoint::host))

@@ -22,11 +22,11 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Tests which problem {@link Diagnosis} recognizes from Docker's state and error message, and which repair commands it
+ * Tests which problem {@link ManualRepair} recognizes from Docker's state and error message, and which repair commands it
  * recommends. Unless a test states otherwise, this node is m1 of three managers, at 10.0.0.1, and Docker's data is in
  * /data.
  */
-class DiagnosisTest {
+class ManualRepairTest {
 
     // These messages contain the original errors of Docker 20.10.24.
     private static final String EXPIRED_CERTIFICATE =
@@ -45,7 +45,7 @@ class DiagnosisTest {
             "not-running: no such file; its log ends with: level=panic msg=\"tocommit(54) is out of range"
                     + " [lastIndex(23)]. Was the raft log corrupted, truncated, or lost?\"";
 
-    /** Builds {@link DiagnosisEvidence} that show no problem until one is added. */
+    /** Builds {@link RepairEvidence} that show no problem until one is added. */
     static final class FactsBuilder {
         private Optional<Manager> self = Optional.empty();
         private List<Manager> otherManagers = List.of();
@@ -75,8 +75,8 @@ class DiagnosisTest {
             return this;
         }
 
-        DiagnosisEvidence build() {
-            return new DiagnosisEvidence(
+        RepairEvidence build() {
+            return new RepairEvidence(
                     self,
                     otherManagers,
                     agentWithLeader,
@@ -148,8 +148,8 @@ class DiagnosisTest {
         return facts;
     }
 
-    private static Diagnosis diagnose(SwarmSnapshot snapshot, FactsBuilder facts) {
-        return Diagnosis.find(snapshot, facts.build()).orElseThrow();
+    private static ManualRepair diagnose(SwarmSnapshot snapshot, FactsBuilder facts) {
+        return ManualRepair.find(snapshot, facts.build()).orElseThrow();
     }
 
     /** Returns the recommended commands without their comments. */
@@ -207,7 +207,7 @@ class DiagnosisTest {
     @ParameterizedTest
     @MethodSource("problems")
     void recognizesProblemAndRecommendsSteps(SwarmSnapshot snapshot, FactsBuilder facts, Reason expected) {
-        Diagnosis diagnosis = diagnose(snapshot, facts);
+        ManualRepair diagnosis = diagnose(snapshot, facts);
         assertThat(diagnosis.reason()).isEqualTo(expected);
         assertThat(diagnosis.steps()).isNotEmpty();
     }
@@ -249,7 +249,7 @@ class DiagnosisTest {
     @ParameterizedTest
     @MethodSource("inconclusiveStates")
     void diagnosesNothingWithoutClearSymptoms(SwarmSnapshot snapshot, FactsBuilder facts) {
-        assertThat(Diagnosis.find(snapshot, facts.build())).isEmpty();
+        assertThat(ManualRepair.find(snapshot, facts.build())).isEmpty();
     }
 
     @Test

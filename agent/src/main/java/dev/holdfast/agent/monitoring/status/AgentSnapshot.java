@@ -37,7 +37,7 @@ import java.util.Optional;
  * @param process the agent's own counters
  * @param serviceRouters the VRRP instances that the agent has created for {@link #serviceAddresses()}
  */
-public record AgentStatus(
+public record AgentSnapshot(
         String node,
         String version,
         Configuration configuration,

@@ -29,7 +29,7 @@ import java.util.stream.Stream;
  * @param hold why Holdfast has paused or drained the node, if it has
  * @param details anything else that explains the host's state
  */
-public record HostSummary(
+public record HostRow(
         String name,
         String address,
         Condition condition,
@@ -68,14 +68,14 @@ public record HostSummary(
      * Lists the cluster's hosts and the Swarm's other nodes, sorted by address. A node without an agent is left out
      * unless it is ready, because it is usually a stale entry.
      */
-    static List<HostSummary> listAll(Presence presence) {
+    static List<HostRow> listAll(Presence presence) {
         Optional<SwarmMembership> leaderView =
                 presence.findHostWithLeader().flatMap(Agent::swarm).map(SwarmReport::membership);
         List<SwarmMembership.Node> nodes =
                 leaderView.map(SwarmMembership::nodes).orElse(List.of());
         // Each agent removes its own nodes from this list, which leaves the nodes that run no agent.
         List<SwarmMembership.Node> unclaimed = new ArrayList<>(nodes);
-        List<HostSummary> hosts = new ArrayList<>();
+        List<HostRow> hosts = new ArrayList<>();
         for (Agent agent : presence.agents()) {
             Optional<String> ownId =
                     agent.swarm().flatMap(swarm -> swarm.membership().nodeId());
@@ -87,7 +87,7 @@ public record HostSummary(
             Optional<SwarmMembership.Node> node = entries.stream()
                     .max(Comparator.comparing((SwarmMembership.Node entry) -> ownId.equals(Optional.of(entry.id())))
                             .thenComparing(SwarmMembership.Node::ready));
-            hosts.add(new HostSummary(
+            hosts.add(new HostRow(
                     agent.name(),
                     addressOf(agent),
                     conditionOf(agent),
@@ -102,7 +102,7 @@ public record HostSummary(
         // Without a peer channel, this host cannot tell whether the other nodes run an agent.
         unclaimed.removeIf(node -> !node.ready() || presence.self().lacksPeerChannel());
         for (SwarmMembership.Node node : unclaimed) {
-            hosts.add(new HostSummary(
+            hosts.add(new HostRow(
                     node.hostname().orElse(node.id()),
                     node.address().orElse(""),
                     Condition.NO_AGENT,
@@ -113,7 +113,7 @@ public record HostSummary(
                     describeHold(node, presence),
                     List.of()));
         }
-        hosts.sort(Comparator.comparing(HostSummary::address, AddressGroup.BY_ADDRESS));
+        hosts.sort(Comparator.comparing(HostRow::address, AddressGroup.BY_ADDRESS));
         return hosts;
     }
 
@@ -222,7 +222,7 @@ public record HostSummary(
         }
         Stream<String> docker = agent.swarm().flatMap(swarm -> swarm.lastPoll().state()).stream()
                 .filter(state -> state.isOutOfOrder() || state == SwarmState.LOCKED)
-                .map(SwarmSummary::describe);
+                .map(SwarmOverview::describe);
         Stream<String> faults = agent.instances().stream().flatMap(instance -> instance.faults().stream());
         return Stream.concat(faults.distinct().limit(MAX_NAMES), docker).toList();
     }
