@@ -38,6 +38,7 @@ nav:
           - how-to/keepalived.md
           - how-to/ansible.md
           - how-to/two-hosts.md
+          - how-to/fence-check.md
           - how-to/cloud.md
           - how-to/switch-installation.md
           - how-to/uninstall.md

@@ -93,6 +93,7 @@ public final class ConfigHostChecks {
         vrrp.scripts().forEach(this::checkScript);
         vrrp.trackers().forEach(tracker -> checkTracker(tracker, vrrp));
         checkAlerts(config.alerts());
+        checkFenceCheck(config.swarm().heal().fenceCheck());
         Optional<InetAddress> advertise = config.swarm().advertiseAddress();
         if (advertise.isPresent() && config.swarm().enabled()) {
             checkAddressExists("holdfast.swarm.advertise-address", advertise.get());
@@ -104,6 +105,15 @@ public final class ConfigHostChecks {
             checkExecutable("holdfast.alerts.command", program.command());
             checkUserAndPermissions("holdfast.alerts.command", program.command(), Optional.empty(), program.writers());
         });
+    }
+
+    /** A fence check that cannot run would otherwise only be noticed when it blocks a recovery. */
+    private void checkFenceCheck(List<String> argv) {
+        if (!argv.isEmpty()) {
+            String key = "holdfast.swarm.heal.fence-check";
+            checkExecutable(key, new Command(argv));
+            checkUserAndPermissions(key, new Command(argv), Optional.empty(), ScriptWritePolicy.GROUP);
+        }
     }
 
     private void checkInstance(InstanceConfig instance) {

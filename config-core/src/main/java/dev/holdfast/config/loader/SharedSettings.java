@@ -38,6 +38,7 @@ public final class SharedSettings {
     private static final List<String> PRIVILEGED_KEYS = List.of(
             "alerts.command",
             ALERT_URL,
+            "swarm.heal.fence-check",
             "swarm.heal.restart-docker",
             "vrrp.scripts",
             "vrrp.files",

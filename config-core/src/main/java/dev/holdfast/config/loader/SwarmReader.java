@@ -83,6 +83,8 @@ final class SwarmReader {
         Duration recoveryDelay = heal.read("hold", ValueType.duration(MIN_RECOVERY_DELAY, HOUR));
         List<HoconSection.ListItem<Witness>> witnesses =
                 heal.readList("witnesses", ACCEPTED_WITNESSES, text -> parseWitness(text, vips));
+        List<String> fenceCheck =
+                heal.readCommand("fence-check").map(Command::argv).orElse(List.of());
         HoconSection backoff = heal.section("backoff");
         Duration maxBackoff = backoff.read("max", ValueType.duration(MIN_BACKOFF, HOUR));
         backoff.rejectUnknownKeys();
@@ -95,6 +97,7 @@ final class SwarmReader {
                 policy,
                 recoveryDelay,
                 HoconSection.ListItem.values(witnesses),
+                fenceCheck,
                 MIN_BACKOFF,
                 maxBackoff,
                 bootGrace,

@@ -27,6 +27,7 @@ class SharedSettingsTest {
     @ValueSource(
             strings = {
                 "alerts.command = /evil",
+                "swarm.heal.fence-check = [/evil]",
                 "swarm.heal.restart-docker = [/evil]",
                 INSTANCE + ".notify.master = [/evil]",
                 "vrrp.groups.G { members = [A.1], notify.any = [/evil] }",

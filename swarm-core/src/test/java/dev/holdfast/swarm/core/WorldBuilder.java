@@ -298,6 +298,7 @@ public final class WorldBuilder {
                 heal.policy(),
                 heal.recoveryDelay(),
                 witnesses,
+                heal.fenceCheck(),
                 heal.backoffMin(),
                 heal.backoffMax(),
                 heal.bootGrace(),

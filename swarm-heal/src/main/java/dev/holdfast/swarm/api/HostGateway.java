@@ -7,6 +7,7 @@ import dev.holdfast.swarm.core.plan.Operation;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * The operations on this host that self-healing needs besides the Docker API: processes, TCP connections and network
@@ -17,6 +18,12 @@ public interface HostGateway {
     /** Runs the command that restarts the Docker daemon, with a timeout of two minutes. */
     @Mutating
     ApiReply<String> restartDocker(List<String> command);
+
+    /**
+     * Runs the fence check with a manager's host name and IP address as its last arguments, with a timeout of 30 seconds.
+     * Returns empty if it confirms that the host is powered off, and otherwise how the command ended.
+     */
+    Optional<String> runFenceCheck(List<String> command, String name, String address);
 
     /** Returns whether a TCP connection to the manager is stalled, meaning that it has retransmitted several times. */
     boolean hasStalledConnection(Endpoint manager);

@@ -16,6 +16,7 @@ import dev.holdfast.swarm.core.world.KnownPeers;
 import dev.holdfast.swarm.core.world.LocalFacts;
 import dev.holdfast.swarm.core.world.OneWayPartition;
 import dev.holdfast.swarm.core.world.ProbeHistory;
+import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.host.DiskSpace;
 import dev.holdfast.swarm.host.LocalAddresses;
@@ -136,6 +137,21 @@ record ForceSensors(HealEnvironment environment, World world) {
                     .flatMap(AdvertiseAddress::parseLiteral);
         }
         return environment.witnessProbe().probe(witness, localAddress);
+    }
+
+    /** Runs the fence check for all managers in parallel, and describes the runs that failed. */
+    List<String> checkFence(Query.CheckFence check) {
+        return environment
+                .threads()
+                .map(
+                        check.managers(),
+                        manager -> environment
+                                .host()
+                                .runFenceCheck(check.command(), manager.name(), manager.address())
+                                .map(failure -> manager.name() + ": " + failure))
+                .stream()
+                .flatMap(Optional::stream)
+                .toList();
     }
 
     /**

@@ -89,6 +89,7 @@ public final class Sensors {
             case Query.GetLocalFacts _ -> new ForceSensors(environment, world).localFacts();
             case Query.ProbeManager(Endpoint manager) -> new ForceSensors(environment, world).probeManager(manager);
             case Query.ProbeWitness(Witness witness) -> new ForceSensors(environment, world).probeWitness(witness);
+            case Query.CheckFence check -> new ForceSensors(environment, world).checkFence(check);
             case Query.VerifyManagerCertificate(Endpoint manager) ->
                 new ForceSensors(environment, world).hasManagerCertificate(manager);
             case Query.FindUnreachableRouters _ -> new ForceSensors(environment, world).findUnreachableRouters();

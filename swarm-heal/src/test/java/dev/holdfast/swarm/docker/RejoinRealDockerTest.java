@@ -140,6 +140,7 @@ class RejoinRealDockerTest {
                 defaults.policy(),
                 defaults.recoveryDelay(),
                 defaults.witnesses(),
+                /* fenceCheck= */ List.of(),
                 defaults.backoffMin(),
                 defaults.backoffMax(),
                 defaults.bootGrace(),

@@ -228,10 +228,11 @@ final class ForceChecker {
         }
     }
 
-    /** Reports the violation, and exempts it if the agent could not have detected the problem. */
+    /** Reports the violation, and exempts it if the agent could not have detected the problem and had no fence check. */
     private void reportWrongfulForce(boolean detectable, Violation.Kind kind, String text) {
         Exemption exemption = simulation.isPartitioned() ? Exemption.WITNESS_WITH_MINORITY : Exemption.HIDDEN_QUORUM;
-        simulation.report(new Violation(kind, text, exemption.when(!detectable)));
+        simulation.report(
+                new Violation(kind, text, exemption.when(!detectable && !scenario.has(Scenario.Trait.FENCE_CHECK))));
     }
 
     /** Returns whether {@code other} is running and is being forced, or was forced, for the same loss of quorum. */

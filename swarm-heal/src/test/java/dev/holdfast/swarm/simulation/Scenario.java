@@ -68,6 +68,8 @@ public record Scenario(
         REMOVED_MANAGERS_FORWARD,
 
         // The following traits occur only in hand-written scenarios.
+        /** The agents have a fence check that always reports the true power state. */
+        FENCE_CHECK,
         /** The Swarm has autolock enabled, so forcing breaks the node. */
         AUTOLOCK
     }

@@ -198,6 +198,7 @@ final class SimulatedAgent implements AgentUnderTest, Peers, ManagerProbe, HealL
                 usualPolicy(),
                 defaults.recoveryDelay(),
                 List.of(witness),
+                scenario.has(Scenario.Trait.FENCE_CHECK) ? List.of("/usr/local/bin/is-off") : List.of(),
                 defaults.backoffMin(),
                 defaults.backoffMax(),
                 defaults.bootGrace(),

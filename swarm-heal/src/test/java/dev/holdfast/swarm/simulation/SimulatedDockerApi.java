@@ -804,6 +804,14 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
     // ---- Host and kernel
 
     @Override
+    public Optional<String> runFenceCheck(List<String> command, String name, String address) {
+        process.delay(simulation.randomMillis(200, 8000));
+        boolean isOff = simulation.hosts.stream()
+                .anyMatch(other -> other.address.equals(address) && other.has(Fault.Kind.POWER_OFF));
+        return isOff ? Optional.empty() : Optional.of("exit status 1");
+    }
+
+    @Override
     public ApiReply<String> restartDocker(List<String> command) {
         return applyChange(Change.RESTART, THIS_HOST, () -> {
             long duration = host.random.nextBoolean()

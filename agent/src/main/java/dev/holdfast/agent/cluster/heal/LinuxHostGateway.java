@@ -23,6 +23,7 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.URI;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -37,7 +38,7 @@ import org.slf4j.LoggerFactory;
  * Performs the self-healing operations that go to the operating system instead of Docker's API: restarting the Docker
  * daemon, resetting stalled TCP connections, removing network links, and starting the {@link DataWatchdogProcess}.
  * It also answers the queries that Docker cannot: about stalled connections, links that are down, and whether published
- * ports and the overlay network work.
+ * ports and the overlay network work, and it runs the fence check.
  */
 public final class LinuxHostGateway implements HostGateway {
 
@@ -45,6 +46,9 @@ public final class LinuxHostGateway implements HostGateway {
 
     /** The timeout for restarting Docker, which waits up to 10 s for its containers to stop. */
     private static final Duration COMMAND_TIMEOUT = Duration.ofMinutes(2);
+
+    /** Longer than the 20 s after which the agents of the fence-agents package give up by themselves. */
+    private static final Duration FENCE_CHECK_TIMEOUT = Duration.ofSeconds(30);
 
     /** The timeout for connecting to a port on this host. */
     private static final Duration LOCAL_TIMEOUT = Duration.ofMillis(100);
@@ -74,21 +78,7 @@ public final class LinuxHostGateway implements HostGateway {
         if (OwnContainer.exists()) {
             return HostCommand.restartDocker(new DockerConnection(dockerHost), command, COMMAND_TIMEOUT);
         }
-        // The initial value remains only if the thread is interrupted before the command has a result.
-        AtomicReference<ScriptResult> result =
-                new AtomicReference<>(new ScriptResult.TimedOut(COMMAND_TIMEOUT, List.of("interrupted")));
-        try {
-            ScriptRunner.run(
-                    new Command(command),
-                    Optional.empty(),
-                    ScriptWritePolicy.GROUP,
-                    /* mayForce= */ false,
-                    COMMAND_TIMEOUT,
-                    result::set);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
-        ScriptResult outcome = result.get();
+        ScriptResult outcome = run(command, COMMAND_TIMEOUT);
         if (outcome.isSuccess()) {
             return new ApiReply.Ok<>(command + " succeeded");
         }
@@ -97,6 +87,39 @@ public final class LinuxHostGateway implements HostGateway {
         boolean neverStarted = outcome instanceof ScriptResult.NotStarted || outcome instanceof ScriptResult.Unsafe;
         ConnectionFault fault = neverStarted ? ConnectionFault.NOT_RUNNING : ConnectionFault.NO_ANSWER;
         return new ApiReply.Failed<>(fault, command + ": " + outcome.describe());
+    }
+
+    @Override
+    public Optional<String> runFenceCheck(List<String> command, String name, String address) {
+        List<String> arguments = new ArrayList<>(command);
+        arguments.addAll(List.of(name, address));
+        ScriptResult outcome = run(arguments, FENCE_CHECK_TIMEOUT);
+        if (outcome.isSuccess()) {
+            return Optional.empty();
+        }
+        LOG.warn(
+                "Swarm: the fence check did not confirm that {} is powered off: {}",
+                name,
+                outcome.describeWithStderr());
+        return Optional.of(outcome.describe());
+    }
+
+    private static ScriptResult run(List<String> command, Duration timeout) {
+        // The initial value remains only if the thread is interrupted before the command has a result.
+        AtomicReference<ScriptResult> result =
+                new AtomicReference<>(new ScriptResult.TimedOut(timeout, List.of("interrupted")));
+        try {
+            ScriptRunner.run(
+                    new Command(command),
+                    Optional.empty(),
+                    ScriptWritePolicy.GROUP,
+                    /* mayForce= */ false,
+                    timeout,
+                    result::set);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        return result.get();
     }
 
     @Override

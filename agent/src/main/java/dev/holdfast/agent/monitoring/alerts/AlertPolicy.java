@@ -332,7 +332,9 @@ final class AlertPolicy {
     }
 
     private static boolean isStoppedRecovery(FindingCode code) {
-        return code == FindingCode.RECOVERY_FAILED || code == FindingCode.RECOVERY_INCOMPLETE;
+        return code == FindingCode.RECOVERY_FAILED
+                || code == FindingCode.RECOVERY_INCOMPLETE
+                || code == FindingCode.FENCE_CHECK_FAILED;
     }
 
     static boolean isRecovery(Event notice) {

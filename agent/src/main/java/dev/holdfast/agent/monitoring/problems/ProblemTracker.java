@@ -268,7 +268,7 @@ public final class ProblemTracker {
             // unprotected node is only useful before that node returns.
             case VOLUME_SHARED, NODE_RETURN_UNPROTECTED -> Duration.ZERO;
             // These findings already allow time for Holdfast's retries, and the Swarm stays broken until someone acts.
-            case RECOVERY_FAILED, RECOVERY_INCOMPLETE -> Duration.ZERO;
+            case RECOVERY_FAILED, RECOVERY_INCOMPLETE, FENCE_CHECK_FAILED -> Duration.ZERO;
             // There is no point in waiting if too many managers are known to be down.
             case SWARM_NO_LEADER, REPAIR_BLOCKED ->
                 causeFires && (presence.isMajorityMissing() || presence.areAllManagersDown()) ? Duration.ZERO : usual;
@@ -356,7 +356,8 @@ public final class ProblemTracker {
                     case HOST_SLOW, NO_MASTER, TWO_MASTERS -> true;
                     case DOCKER_DOWN ->
                         reporterResponds && (presence.hasLeader() || !report.has(FindingCode.RECOVERY_IN_PROGRESS));
-                    case SWARM_NO_LEADER, REPAIR_BLOCKED, RECOVERY_FAILED, TWO_LEADERS -> !report.isLeaderless();
+                    case SWARM_NO_LEADER, REPAIR_BLOCKED, FENCE_CHECK_FAILED, RECOVERY_FAILED, TWO_LEADERS ->
+                        !report.isLeaderless();
                     // After an hour, RESTART_PENDING replaces this finding, although Docker has still not been
                     // restarted.
                     case RECOVERY_INCOMPLETE ->

@@ -102,7 +102,9 @@ final class QuorumFindings {
         return presence.findResponsibleManager().stream()
                 .filter(QuorumFindings::reportsObstacle)
                 .map(responsible -> new Finding(
-                        FindingCode.REPAIR_BLOCKED,
+                        planOf(responsible).hasReason(Reason.FENCE_CHECK_FAILED)
+                                ? FindingCode.FENCE_CHECK_FAILED
+                                : FindingCode.REPAIR_BLOCKED,
                         Rules.FORCE.label(),
                         responsible.name() + " cannot recover the Swarm automatically",
                         "Reason: " + planOf(responsible).explanation() + ".",

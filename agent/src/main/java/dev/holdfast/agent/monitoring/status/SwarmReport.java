@@ -149,7 +149,9 @@ public record SwarmReport(
      * for the Swarm to have had no leader for the time set in {@code swarm.heal.hold}.
      */
     public boolean isUndecided() {
-        return forcePlan.hasReason(Reason.RECOVERY_DELAY) || forcePlan.hasReason(Reason.STALE_EVIDENCE);
+        return forcePlan.hasReason(Reason.RECOVERY_DELAY)
+                || forcePlan.hasReason(Reason.STALE_EVIDENCE)
+                || forcePlan.hasReason(Reason.FENCE_CHECK_PENDING);
     }
 
     /**

@@ -176,6 +176,7 @@ public final class ScriptedCluster {
                 usual.policy(),
                 usual.recoveryDelay(),
                 usual.witnesses(),
+                /* fenceCheck= */ List.of(),
                 usual.backoffMin(),
                 usual.backoffMax(),
                 usual.bootGrace(),

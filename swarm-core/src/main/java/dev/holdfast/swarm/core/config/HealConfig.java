@@ -12,8 +12,10 @@ import java.util.List;
  *     recovery; positive
  * @param witnesses the devices outside the Swarm that must respond before a forced recovery; empty means the default
  *     gateway
- * @param backoffMin the shortest delay after a failed forced recovery; positive
- * @param backoffMax the longest delay after a failed forced recovery; at least {@code backoffMin}
+ * @param fenceCheck the command that confirms that a lost manager is powered off, starting with an absolute path;
+ *     empty if there is none
+ * @param backoffMin the shortest delay after a failed forced recovery or fence check; positive
+ * @param backoffMax the longest such delay; at least {@code backoffMin}
  * @param bootGrace how long to wait for the other managers if this manager has just started too; may be zero
  * @param patience how long to wait for the other managers while every service still runs; may be zero
  * @param restartCommand the command that restarts Docker, starting with an absolute path; empty disables restarts
@@ -23,6 +25,7 @@ public record HealConfig(
         RecoveryPolicy policy,
         Duration recoveryDelay,
         List<Witness> witnesses,
+        List<String> fenceCheck,
         Duration backoffMin,
         Duration backoffMax,
         Duration bootGrace,
@@ -44,6 +47,7 @@ public record HealConfig(
 
     public HealConfig {
         witnesses = List.copyOf(witnesses);
+        fenceCheck = List.copyOf(fenceCheck);
         restartCommand = List.copyOf(restartCommand);
     }
 
@@ -56,6 +60,7 @@ public record HealConfig(
                 RecoveryPolicy.GUARDED,
                 /* recoveryDelay= */ Duration.ofSeconds(30),
                 /* witnesses= */ List.of(),
+                /* fenceCheck= */ List.of(),
                 /* backoffMin= */ Duration.ofSeconds(1),
                 /* backoffMax= */ Duration.ofSeconds(60),
                 /* bootGrace= */ Duration.ofMinutes(5),
@@ -69,12 +74,19 @@ public record HealConfig(
                 newPolicy,
                 recoveryDelay,
                 newWitnesses,
+                fenceCheck,
                 backoffMin,
                 backoffMax,
                 bootGrace,
                 patience,
                 restartCommand,
                 rejoin);
+    }
+
+    /** Returns the backoff after this many consecutive failures. It doubles with each one, up to the maximum. */
+    public Duration backoffAfter(long failures) {
+        double nanos = backoffMin.toNanos() * Math.pow(2, (double) failures);
+        return Duration.ofNanos((long) Math.min((double) backoffMax.toNanos(), nanos));
     }
 
     /** Returns the configured witnesses, or the default gateway if there are none. */

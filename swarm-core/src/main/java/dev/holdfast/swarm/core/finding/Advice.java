@@ -82,6 +82,7 @@ public final class Advice {
                 "Run top and sudo docker stats on the slow host, and limit the workload that overloads it.";
             case SWARM_NO_LEADER ->
                 "Check that the managers are up, and that they can reach each other on TCP port 2377.";
+            case FENCE_CHECK_FAILED -> remedy(Reason.FENCE_CHECK_FAILED).orElseThrow();
             case RECOVERY_FAILED ->
                 "Fix the cause of Docker's error. " + FORCE_RISK + "If they are still down, retry with " + HEAL_NOW
                         + " on " + host + ".";
@@ -222,6 +223,11 @@ public final class Advice {
                         "Check the routes between the managers, and open TCP port 2377 on all of them. "
                                 + FORCE_RISK
                                 + "If Docker is really down on them, force one with "
+                                + HEAL_NOW;
+                    case FENCE_CHECK_FAILED ->
+                        "If the other managers are running, repair the network or start Docker on them. "
+                                + FORCE_RISK
+                                + "If you have verified that they are down, force one with "
                                 + HEAL_NOW;
                     case WITNESS_UNREACHABLE ->
                         "Check the network connection to the witness. If the witness itself is gone or does not answer pings, choose another device with sudo holdfast set witnesses ADDRESS";

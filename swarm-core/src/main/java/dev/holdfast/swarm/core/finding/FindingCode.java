@@ -82,6 +82,8 @@ public enum FindingCode implements LabeledEnum {
     SWARM_NO_LEADER(Severity.ERROR),
     /** A host is forcing a new cluster, or is restarting Docker to complete that recovery. */
     RECOVERY_IN_PROGRESS(Severity.NOTE),
+    /** The fence check did not confirm that the lost managers are powered off, so no new cluster is forced. */
+    FENCE_CHECK_FAILED(Severity.ERROR),
     /** Docker returned an error when a host tried to force a new cluster, so the Swarm still has no leader. */
     RECOVERY_FAILED(Severity.ERROR),
     /** A host has forced a new cluster, but cannot complete the recovery, usually because it cannot restart Docker. */

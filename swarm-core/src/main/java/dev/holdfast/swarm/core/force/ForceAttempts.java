@@ -54,8 +54,7 @@ public final class ForceAttempts {
                 .takeWhile(force -> !force.succeeded())
                 .count();
         long minNanos = heal.backoffMin().toNanos();
-        long maxNanos =
-                (long) Math.min((double) heal.backoffMax().toNanos(), minNanos * Math.pow(2, (double) failures));
+        long maxNanos = heal.backoffAfter(failures).toNanos();
         long jitterNanos = Math.floorMod(lastForce.id(), maxNanos - minNanos + 1);
         return Duration.ofNanos(minNanos + jitterNanos);
     }

@@ -4,6 +4,7 @@ import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.core.data.Outage;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.world.FenceChecks;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.OperatorRequest;
 import dev.holdfast.swarm.core.world.Query;
@@ -41,7 +42,8 @@ public final class ForceConditions {
             new WitnessesAnswer(),
             new AdvertiseAddressUsable(),
             new DataStaysWithServices(),
-            new WorthTheOutage());
+            new WorthTheOutage(),
+            new LostManagersAreOff());
 
     private ForceConditions() {}
 
@@ -119,6 +121,13 @@ public final class ForceConditions {
             world.result(new Query.ProbeWitness(witness))
                     .map(ForceConditions::describeWitness)
                     .ifPresent(parts::add);
+        }
+        if (world.transientState()
+                .fenceChecks()
+                .latest()
+                .filter(FenceChecks.Attempt::isConfirmed)
+                .isPresent()) {
+            parts.add("the fence check confirmed that the lost managers are powered off");
         }
         parts.add(Outage.of(world, world.docker().leaderSeenAt()).describe());
         return String.join("; ", parts);

@@ -36,6 +36,7 @@ import java.util.stream.Collectors;
  *
  * <p><b>Limits.</b> Managers on the far side of a network partition appear dead, even if they form a quorum
  * there. {@link WitnessesAnswer} covers that case, provided that its witness host is on the majority's side.
+ * {@link LostManagersAreOff} always does, if a fence check is configured.
  */
 final class NoQuorumAlive implements ForceCondition {
 

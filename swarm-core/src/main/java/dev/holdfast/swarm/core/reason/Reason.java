@@ -120,6 +120,8 @@ public enum Reason implements LabeledEnum {
     WITNESS_ON_OTHER_NETWORK(
             "a witness is not on the Swarm's network, so it cannot reveal a partition of that network"),
     WITNESS_UNREACHABLE("a witness is unreachable, so the host may be isolated"),
+    FENCE_CHECK_PENDING("the fence check has not yet confirmed that the lost managers are powered off"),
+    FENCE_CHECK_FAILED("the fence check did not confirm that the lost managers are powered off"),
     /** The address is neither configured nor known to the Swarm, or is not an IP address. */
     ADVERTISE_ADDRESS_UNKNOWN("the node's advertise address is unknown"),
     ADVERTISE_ADDRESS_IS_VIP("the advertise address is a VIP, which can move to another host"),

@@ -4,6 +4,7 @@ import dev.holdfast.swarm.core.force.ForceCondition;
 import dev.holdfast.swarm.core.force.ForceConditions;
 import dev.holdfast.swarm.core.force.ForceEvidence;
 import dev.holdfast.swarm.core.force.HealerSelection;
+import dev.holdfast.swarm.core.force.LostManagersAreOff;
 import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
@@ -48,7 +49,7 @@ public record ForceNewClusterRule(List<ForceCondition> conditions) implements Ru
     }
 
     /**
-     * Returns the probes that the preconditions need and, if there is a delegate of either kind, the request that asks
+     * Returns the queries that the preconditions need and, if there is a delegate of either kind, the request that asks
      * it to recover the Swarm.
      */
     @Override
@@ -58,7 +59,9 @@ public record ForceNewClusterRule(List<ForceCondition> conditions) implements Ru
             return requests;
         }
         Optional<Heartbeat> delegate = HealerSelection.findDelegate(world);
-        if (delegate.isPresent()) {
+        if (delegate.isEmpty()) {
+            LostManagersAreOff.pollRequest(conditions, world).ifPresent(requests::add);
+        } else {
             // Unlike most polls, this one has an effect: it authorizes the delegate to recover the Swarm. It is sent as
             // a poll because the authorization expires unless it is repeated, and so ends by itself when this host
             // stops delegating or fails.

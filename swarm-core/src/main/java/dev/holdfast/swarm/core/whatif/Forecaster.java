@@ -53,6 +53,11 @@ public final class Forecaster {
             dryRun = simulatePolls(dryRun, request);
             World world = dryRun.world();
             Plan plan = gate.decide(Rules.FORCE, world);
+            if (plan.reason() == Reason.FENCE_CHECK_PENDING) {
+                // The fence check is only requested once all other queries have a result.
+                dryRun = simulatePolls(dryRun, request);
+                plan = gate.decide(Rules.FORCE, dryRun.world());
+            }
             Optional<String> delegate = HealerSelection.findDelegate(world).map(Heartbeat::agent);
             long elapsedSeconds = world.now().since(realWorld.now()).toSeconds();
             Forecast forecast = new Forecast(

@@ -67,6 +67,7 @@ public record DryRun(World realWorld, HypotheticalLoss loss, World world) {
             case Query.PollDocker _ -> realWorld.docker().lastPoll().map(poll -> withoutLeader(poll.value()));
             case Query.ProbeManager(Endpoint endpoint) -> Optional.of(predictProbe(endpoint));
             case Query.ProbeWitness witness -> realWorld.result(witness).map(this::predictWitness);
+            case Query.CheckFence check -> Optional.of(predictFenceCheck(check));
             case Query.InspectDaemon _ -> Optional.of(new ApiReply.NotSent<>());
             case Query.FindUnreachableRouters _ ->
                 Optional.of(new OneWayPartition.UnreachableRouters(
@@ -85,6 +86,14 @@ public record DryRun(World realWorld, HypotheticalLoss loss, World world) {
                 reachable ? ProbeOutcome.ANSWERS : ProbeOutcome.SILENT,
                 /* reachedBy= */ List.of(),
                 /* detour= */ Optional.empty());
+    }
+
+    /** Assumes that the fence check works, and that the hosts which fail have lost power. */
+    private List<String> predictFenceCheck(Query.CheckFence check) {
+        return check.managers().stream()
+                .filter(manager -> loss.cutOff().contains(manager.nodeId()))
+                .map(manager -> manager.name() + " would still be powered on")
+                .toList();
     }
 
     private Set<String> reachableNodes(SwarmSnapshot snapshot) {

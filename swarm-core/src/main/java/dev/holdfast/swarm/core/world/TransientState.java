@@ -19,6 +19,7 @@ import java.util.stream.Collectors;
  * @param startedAt when the agent started
  * @param leaderWait how long the Swarm has been without a leader
  * @param probeHistory the results of probing the other managers
+ * @param fenceChecks the results of the fence check
  * @param operatorRequest the phase of a running {@code holdfast heal now}
  * @param pendingActions the actions that the rules propose, each with the time at which its uninterrupted proposal
  *     began
@@ -41,6 +42,7 @@ public record TransientState(
         Timestamp startedAt,
         LeaderWait leaderWait,
         ProbeHistory probeHistory,
+        FenceChecks fenceChecks,
         OperatorRequest operatorRequest,
         List<Timed<Plan.Act>> pendingActions,
         Map<Reason, Timestamp> refusals,
@@ -60,6 +62,7 @@ public record TransientState(
                 now,
                 LeaderWait.initial(now),
                 ProbeHistory.EMPTY,
+                FenceChecks.NONE,
                 OperatorRequest.IDLE,
                 List.of(),
                 Map.of(),
@@ -93,6 +96,7 @@ public record TransientState(
                 startedAt,
                 leaderWait.update(observation, world),
                 probeHistory.update(observation, world),
+                fenceChecks.update(observation, world),
                 operatorRequest.update(observation),
                 updatePendingActions(observation, world.now()),
                 updateRefusals(observation, world.now()),

@@ -61,6 +61,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -158,6 +159,12 @@ final class FakeCluster {
         /** Whether the routes to the managers bypass the Swarm's interface. */
         boolean routedOverVpn;
 
+        /** The managers that the fence check reports as powered on. */
+        Set<String> poweredOn = Set.of();
+        /** The runs of the fence check, by the time at which they happened. */
+        final Map<Timestamp, Query.CheckFence> fenceChecks = new LinkedHashMap<>();
+
+        boolean fenceCheckHangs;
         boolean probesHang;
         /** The agent's latest plan; null before the first round. */
         Plan plan;
@@ -192,6 +199,23 @@ final class FakeCluster {
         /** Disables the boot grace, raises the minimum backoff to 40 s, and sets the witnesses if any are given. */
         void configureWithoutBootGrace(Witness... configuredWitnesses) {
             configure(Optional.empty(), healConfigWithoutBootGrace(configuredWitnesses));
+        }
+
+        void configureFenceCheck() {
+            HealConfig usual = HealConfig.defaults();
+            configure(
+                    Optional.empty(),
+                    new HealConfig(
+                            usual.policy(),
+                            usual.recoveryDelay(),
+                            usual.witnesses(),
+                            List.of("/usr/local/bin/is-off"),
+                            usual.backoffMin(),
+                            usual.backoffMax(),
+                            usual.bootGrace(),
+                            usual.patience(),
+                            usual.restartCommand(),
+                            usual.rejoin()));
         }
 
         void enableAutolock() {
@@ -274,6 +298,14 @@ final class FakeCluster {
                 case Query.ProbeWitness(Witness witness) ->
                     new Witness.ProbeResult(
                             witness, witnessOutcomes.getOrDefault(witness, Witness.Outcome.ANSWERED), "asked");
+                case Query.CheckFence check
+                when !fenceCheckHangs -> {
+                    fenceChecks.put(world().now(), check);
+                    yield check.managers().stream()
+                            .filter(manager -> poweredOn.contains(manager.name()))
+                            .map(manager -> manager.name() + ": exit status 1")
+                            .toList();
+                }
                 case Query.VerifyManagerCertificate(Endpoint endpoint) ->
                     probeDirectly(hostNumber(endpoint)) == ProbeOutcome.ANSWERS;
                 case Query.FindUnreachableRouters _ ->
@@ -465,6 +497,7 @@ final class FakeCluster {
                 defaults.policy(),
                 defaults.recoveryDelay(),
                 List.of(witnesses),
+                /* fenceCheck= */ List.of(),
                 /* backoffMin= */ Duration.ofSeconds(40),
                 defaults.backoffMax(),
                 /* bootGrace= */ Duration.ZERO,

@@ -50,6 +50,7 @@ class ForceCoverageTest {
                 new ForceDelaysTest(),
                 new ForceBackoffTest(),
                 new HealNowTest(),
+                new FenceCheckTest(),
                 new MastershipAdviceTest(),
                 new RaftStateIsNewestTest(),
                 new HealerSelectionTest(),

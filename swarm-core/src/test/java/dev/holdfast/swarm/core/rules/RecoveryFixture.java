@@ -115,6 +115,7 @@ final class RecoveryFixture {
                 RecoveryPolicy.GUARDED,
                 anyDuration,
                 List.of(),
+                /* fenceCheck= */ List.of(),
                 anyDuration,
                 anyDuration,
                 anyDuration,
