@@ -22,9 +22,9 @@ services:
       HOLDFAST_VIRTUAL_ROUTER_ID:
     # The agent manages the host's IP addresses, and sends and receives VRRP on the host's interfaces.
     network_mode: host
-    # Sharing the host's PID namespace lets process trackers and scripts such as "pgrep haproxy" see the host's
-    # processes, and lets the host reap processes that scripts leave behind. Holdfast also detects shared storage by
-    # reading the mount table of the host's PID 1.
+    # Sharing the host's PID namespace lets scripts such as "pgrep haproxy" see the host's processes, and lets the host
+    # reap processes that scripts leave behind. Holdfast also detects shared storage by reading the mount table of the
+    # host's PID 1.
     pid: host
     cap_drop: [ALL]
     # SETUID, SETGID and KILL are only needed for scripts with "user = NAME".

@@ -21,7 +21,6 @@ import dev.holdfast.agent.cluster.heal.HealEventForwarder;
 import dev.holdfast.agent.cluster.heal.SwarmSupervisor;
 import dev.holdfast.agent.cluster.peers.PeersStatus;
 import dev.holdfast.agent.cluster.survey.ContainerWatch;
-import dev.holdfast.agent.failover.notify.EventPublisher;
 import dev.holdfast.agent.failover.notify.NotifyEvent;
 import dev.holdfast.agent.failover.notify.NotifyHooks;
 import dev.holdfast.agent.failover.track.LatestSwarmSnapshot;
@@ -148,7 +147,6 @@ public final class Agent {
     private final Scheduler scheduler = new Scheduler();
     private final AgentTimers timers = new AgentTimers();
     private final Alerts alerts;
-    private final EventPublisher notifyFifo = new EventPublisher();
     private final HistoryRecorder history;
     private final MasterStateTracker mastership = new MasterStateTracker();
     private final VrrpEventDispatcher transitions;
@@ -220,12 +218,11 @@ public final class Agent {
         this.monitor = new ClusterMonitor(statusService, history, alerts);
         this.statusFeed = new StatusPageFeed(monitor::refreshIfChanged, history::events, scheduler);
         this.eventStreams = new ServerSentEvents(statusFeed);
-        this.pages = new HttpPages(
-                statusService, monitor, statusFeed, timers, () -> this.config, this::isAlive, () -> running);
+        this.pages = new HttpPages(statusService, monitor, statusFeed, timers, this::isAlive, () -> running);
         this.trackers = new Trackers(this::onPriorityChanged, swarmSnapshots, timers::recordCheck);
         this.transitions = new VrrpEventDispatcher(
                 history::recordMove, mastership, trackers, this::onTransition, hooks::onRivalGone);
-        this.priorityChanges = new PriorityLog(transitions::state, notifyFifo::publish);
+        this.priorityChanges = new PriorityLog();
         this.engine = engineFactory.apply(transitions);
         this.serviceAddresses = new AddressFollower(trackers, transitions::state, engine);
         this.swarm = new SwarmSupervisor(
@@ -303,7 +300,6 @@ public final class Agent {
                 config.node(),
                 config.vrrp().instances().size());
         hooks.replaceHooks(NotifyHooks.bySubject(config));
-        notifyFifo.writeTo(config.vrrp().fifo());
         stateFile = new StateFile(
                 runDir.path(),
                 () -> StateFile.format(
@@ -480,7 +476,6 @@ public final class Agent {
         }
         trackers.apply(next.vrrp());
         hooks.replaceHooks(NotifyHooks.bySubject(next));
-        notifyFifo.writeTo(next.vrrp().fifo());
         applySwarmAndPeers(next);
         if (http != null && !previous.http().equals(next.http())) {
             http.close();
@@ -528,7 +523,6 @@ public final class Agent {
         history.close();
         scheduler.close();
         awaitStopHooks();
-        notifyFifo.close();
         statusFeed.close();
         if (http != null) {
             http.close();
@@ -720,7 +714,6 @@ public final class Agent {
                 reloads.get(),
                 reloadsRefused.get(),
                 LogSetup.droppedLines(),
-                notifyFifo.droppedEvents(),
                 isHttpOpen(),
                 eventStreams.refusals().entrySet().stream()
                         .collect(Collectors.toMap(count -> count.getKey().label(), Map.Entry::getValue)),
@@ -747,11 +740,10 @@ public final class Agent {
         return peers.peers();
     }
 
-    /** Passes a VRRP transition on to the hooks, the notify FIFO and self-healing. Runs on the VRRP event loop. */
+    /** Passes a VRRP transition on to the hooks and self-healing. Runs on the VRRP event loop. */
     private void onTransition(NotifyEvent transition) {
         if (!ServiceRouters.isServiceRouter(transition.name())) {
             hooks.onTransition(transition);
-            notifyFifo.publish(transition);
         }
         swarm.reconciler().ifPresent(Reconciler::wake);
         stateMayHaveChanged();

@@ -21,7 +21,6 @@ import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.status.EngineException;
 import dev.holdfast.vrrp.fsm.TransitionReason;
 import dev.holdfast.vrrp.fsm.VrrpState;
-import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -142,25 +141,10 @@ class AgentTest {
     }
 
     @Test
-    void writesEveryTransitionToFifoIncludingStop() throws Exception {
-        Path fifo = directory.resolve("fifo");
-        Files.writeString(configFile, readOrEmpty(configFile) + "holdfast.vrrp.notify.fifo = \"" + fifo + "\"\n");
-        agent.reload();
-        engine.get().enter("VI_1", VrrpState.MASTER, TransitionReason.MASTER_DOWN);
-        try (BufferedReader pipe = Files.newBufferedReader(await().until(() -> fifo, Files::exists))) {
-            assertThat(pipe.readLine()).isEqualTo("INSTANCE \"VI_1\" MASTER 100");
-            agent.stop();
-            assertThat(pipe.readLine()).isEqualTo("INSTANCE \"VI_1\" STOP 100");
-        }
-    }
-
-    @Test
-    void publishesSyncGroupTransitionToHooksFifoAndStatus() throws Exception {
-        Path fifo = directory.resolve("fifo");
+    void publishesSyncGroupTransitionToHooksAndStatus() throws Exception {
         // The group has the same name as its member, and the two must not be confused.
         Files.writeString(configFile, readOrEmpty(configFile) + """
                 holdfast.vrrp {
-                  notify.fifo = "%s"
                   groups.VI_1 {
                     members = [VI_1]
                     notify.master = [["/bin/sh", "-c", "echo master $* >>%s", "sh"]]
@@ -168,16 +152,13 @@ class AgentTest {
                     notify.wait = 1m
                   }
                 }
-                """.formatted(fifo, hookLog, hookLog));
+                """.formatted(hookLog, hookLog));
         agent.reload();
         engine.get().enterGroupState("VI_1", VrrpState.MASTER);
         await().until(() -> readStateFile().equals("INSTANCE VI_1 BACKUP 100\nGROUP VI_1 MASTER 0\n"));
         // The member's hook and the group's hooks run concurrently, so the member's line is ignored.
         await().until(() ->
                 readOrEmpty(hookLog).replace("INSTANCE VI_1 BACKUP 100\n", "").equals("master\nGROUP VI_1 MASTER 0\n"));
-        try (BufferedReader pipe = Files.newBufferedReader(await().until(() -> fifo, Files::exists))) {
-            assertThat(pipe.readLine()).isEqualTo("GROUP \"VI_1\" MASTER 0");
-        }
         JsonNode status = fetchStatus();
         assertThat(status.at("/groups/0/state").asText()).isEqualTo("MASTER");
         assertThat(status.at("/groups/0/members/0").asText()).isEqualTo("VI_1");
@@ -198,27 +179,6 @@ class AgentTest {
         engine.get().startsAt = Optional.of(Instant.parse("2026-01-02T03:05:00.5Z"));
         assertThat(HostStatusText.format(Reports.read(fetchStatus(), HostReport.class), Clock.systemUTC()))
                 .containsPattern("No instance becomes MASTER before 2026-01-0. ..:05:00 \\S+ \\(startup-delay\\)\n");
-    }
-
-    @Test
-    void writesPriorityChangesToFifoWhenEnabled() throws Exception {
-        Path fifo = directory.resolve("fifo");
-        Files.writeString(
-                configFile,
-                readOrEmpty(configFile) + "holdfast.vrrp { notify.fifo = \"" + fifo
-                        + "\", instances.VI_1.notify-priority-changes = true }\n");
-        agent.reload();
-        await().until(() -> engine.get().trackedPriorities.containsKey("VI_1"));
-        Files.createFile(directory.resolve("unhealthy"));
-        try (BufferedReader pipe = Files.newBufferedReader(await().until(() -> fifo, Files::exists))) {
-            assertThat(pipe.readLine()).isEqualTo("INSTANCE \"VI_1\" BACKUP_PRIORITY 70");
-            engine.get().enter("VI_1", VrrpState.MASTER, TransitionReason.MASTER_DOWN);
-            assertThat(pipe.readLine()).isEqualTo("INSTANCE \"VI_1\" MASTER 70");
-            Files.delete(directory.resolve("unhealthy"));
-            assertThat(pipe.readLine()).isEqualTo("INSTANCE \"VI_1\" MASTER_PRIORITY 100");
-        }
-        // Hooks run only for state transitions.
-        assertThat(readOrEmpty(hookLog)).doesNotContain("PRIORITY");
     }
 
     @Test

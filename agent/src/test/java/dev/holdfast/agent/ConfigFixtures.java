@@ -27,7 +27,6 @@ public final class ConfigFixtures {
                 trackers,
                 /* groups= */ List.of(),
                 /* startupDelay= */ Duration.ZERO,
-                /* fifo= */ Optional.empty(),
                 /* realTime= */ true,
                 /* nodes= */ Set.of(),
                 /* scriptsMayForce= */ false,
@@ -35,16 +34,7 @@ public final class ConfigFixtures {
     }
 
     public static TrackConfig track(List<TrackerReference> scripts, List<TrackerReference> interfaces) {
-        return track(scripts, interfaces, List.of(), List.of(), List.of());
-    }
-
-    public static TrackConfig track(
-            List<TrackerReference> scripts,
-            List<TrackerReference> interfaces,
-            List<TrackerReference> checks,
-            List<TrackerReference> files,
-            List<TrackerReference> processes) {
-        return new TrackConfig(scripts, interfaces, checks, files, processes, Optional.empty());
+        return new TrackConfig(scripts, interfaces, /* checks= */ List.of(), /* swarm= */ Optional.empty());
     }
 
     public static ScriptConfig script(
@@ -65,14 +55,7 @@ public final class ConfigFixtures {
     public static NotifyConfig hooks(
             List<Hook> any, List<Hook> master, List<Hook> backup, List<Hook> fault, List<Hook> stop) {
         return new NotifyConfig(
-                any,
-                master,
-                backup,
-                fault,
-                stop,
-                /* maxWait= */ Duration.ofMinutes(1),
-                /* priorityChanges= */ false,
-                /* rivalGone= */ List.of());
+                any, master, backup, fault, stop, /* maxWait= */ Duration.ofMinutes(1), /* rivalGone= */ List.of());
     }
 
     public static Hook hook(String... argv) {

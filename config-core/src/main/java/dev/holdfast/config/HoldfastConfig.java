@@ -45,9 +45,8 @@ public record HoldfastConfig(
      *
      * @param listen the address and port to bind
      * @param allowedHosts the DNS names accepted in the Host header, besides this host's own names
-     * @param keepalivedMetrics whether {@code /metrics} also exports the metric names of keepalived-exporter
      */
-    public record HttpConfig(InetSocketAddress listen, List<String> allowedHosts, boolean keepalivedMetrics) {}
+    public record HttpConfig(InetSocketAddress listen, List<String> allowedHosts) {}
 
     /**
      * The mutual TLS channel between the agents.

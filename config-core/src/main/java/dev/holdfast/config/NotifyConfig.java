@@ -22,7 +22,6 @@ import java.util.stream.Stream;
  * @param stop the hooks for stopping the instance
  * @param maxWait how long after its transition a hook waits for the previous hook before both run
  *     concurrently
- * @param priorityChanges whether changes of the effective priority are also written to {@link VrrpConfig#fifo()}
  * @param rivalGone the hooks that run on a MASTER after a second MASTER has stepped down
  */
 public record NotifyConfig(
@@ -32,7 +31,6 @@ public record NotifyConfig(
         List<Hook> fault,
         List<Hook> stop,
         Duration maxWait,
-        boolean priorityChanges,
         List<Hook> rivalGone) {
     /** The {@link #maxWait()} of {@link #EMPTY}. It equals the default in reference.conf. */
     public static final Duration DEFAULT_WAIT = Duration.ofSeconds(2);
@@ -45,7 +43,6 @@ public record NotifyConfig(
             /* fault= */ List.of(),
             /* stop= */ List.of(),
             DEFAULT_WAIT,
-            /* priorityChanges= */ false,
             /* rivalGone= */ List.of());
 
     public NotifyConfig {
@@ -55,11 +52,6 @@ public record NotifyConfig(
         fault = List.copyOf(fault);
         stop = List.copyOf(stop);
         rivalGone = List.copyOf(rivalGone);
-    }
-
-    /** Returns a copy that does or does not report priority changes. */
-    public NotifyConfig withPriorityChanges(boolean enabled) {
-        return new NotifyConfig(any, master, backup, fault, stop, maxWait, enabled, rivalGone);
     }
 
     /** Returns the hooks of all events. */

@@ -1,6 +1,5 @@
 package dev.holdfast.config;
 
-import dev.holdfast.config.TrackerConfig.FileConfig;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -9,22 +8,18 @@ import java.util.stream.Stream;
 
 /**
  * The {@code track} section of a VRRP instance or sync group. It lists the trackers (health checks) whose
- * results change the instance's priority or put it into the FAULT state. Scripts, checks, files and processes
+ * results change the instance's priority or put it into the FAULT state. Scripts and checks
  * refer by name to definitions in {@link VrrpConfig#trackers()}.
  *
  * @param scripts programs that must exit with status 0
  * @param interfaces network interfaces whose link must be up, besides the instance's own
  * @param checks HTTP, TCP or DNS services that must respond
- * @param files files that contain a priority adjustment
- * @param processes processes that must be running
  * @param swarm when the health of the local Swarm node is tracked; empty if it is not
  */
 public record TrackConfig(
         List<TrackerReference> scripts,
         List<TrackerReference> interfaces,
         List<TrackerReference> checks,
-        List<TrackerReference> files,
-        List<TrackerReference> processes,
         Optional<SwarmTracking> swarm) {
 
     /** The built-in tracker for the local Swarm node. It has no weight, so a failure means FAULT. */
@@ -34,8 +29,6 @@ public record TrackConfig(
         scripts = List.copyOf(scripts);
         interfaces = List.copyOf(interfaces);
         checks = List.copyOf(checks);
-        files = List.copyOf(files);
-        processes = List.copyOf(processes);
     }
 
     /** Merges two configurations. If both name a tracker, this configuration wins. */
@@ -44,8 +37,6 @@ public record TrackConfig(
                 mergeLists(scripts, others.scripts),
                 mergeLists(interfaces, others.interfaces),
                 mergeLists(checks, others.checks),
-                mergeLists(files, others.files),
-                mergeLists(processes, others.processes),
                 swarm.or(others::swarm));
     }
 
@@ -61,8 +52,6 @@ public record TrackConfig(
             case SCRIPT -> scripts;
             case INTERFACE -> interfaces;
             case CHECK -> checks;
-            case FILE -> files;
-            case PROCESS -> processes;
             case SWARM -> swarm.isPresent() ? List.of(SWARM_HEALTH) : List.of();
         };
     }
@@ -71,8 +60,8 @@ public record TrackConfig(
      * An instance's reference to a tracker. Weight and reverse default to the tracker's own settings.
      *
      * @param name the tracker's name
-     * @param weight the effect on the priority, -254..254. A positive weight is added while the tracker is up, a
-     *     negative one while it is down. With 0, a failure means FAULT. For files, see {@link FileConfig}
+     * @param weight the effect on the priority, -253..253. A positive weight is added while the tracker is up, a
+     *     negative one while it is down. With 0, a failure means FAULT
      * @param reverse whether up and down are swapped
      */
     public record TrackerReference(String name, int weight, boolean reverse) {}

@@ -4,9 +4,7 @@ import dev.holdfast.config.script.Command;
 import dev.holdfast.config.script.UnsafeScriptPath.ScriptWritePolicy;
 import java.net.InetSocketAddress;
 import java.net.URI;
-import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 
 /**
@@ -22,14 +20,10 @@ public sealed interface TrackerConfig {
     Duration interval();
 
     /** Returns the number of consecutive successes after which the tracker is up. */
-    default int rise() {
-        return 1;
-    }
+    int rise();
 
     /** Returns the number of consecutive failures after which the tracker is down. */
-    default int fall() {
-        return 1;
-    }
+    int fall();
 
     /** Returns the effect on the priority, unless an instance's {@link TrackConfig.TrackerReference} overrides it. */
     int weight();
@@ -46,8 +40,6 @@ public sealed interface TrackerConfig {
         return switch (this) {
             case ScriptConfig _ -> TrackerKind.SCRIPT;
             case CheckConfig _ -> TrackerKind.CHECK;
-            case FileConfig _ -> TrackerKind.FILE;
-            case ProcessConfig _ -> TrackerKind.PROCESS;
         };
     }
 
@@ -137,90 +129,6 @@ public sealed interface TrackerConfig {
         @Override
         public CheckConfig withoutWeight() {
             return new CheckConfig(name, target, interval, timeout, rise, fall, 0, false);
-        }
-    }
-
-    /**
-     * A file that contains a number, like keepalived's {@code track_file}. The number times the weight is added to
-     * the priority, and a product of -254 or less means FAULT. With weight 0, every number except 0 means FAULT. A
-     * missing file counts as 0.
-     *
-     * @param file the absolute path
-     * @param initValue the number to write at startup if the file does not exist
-     * @param overwrite whether {@code initValue} also replaces an existing file
-     * @param reverse whether the product is subtracted instead; with weight 0, whether 0 means FAULT instead
-     */
-    record FileConfig(
-            String name,
-            Path file,
-            Duration interval,
-            Optional<Integer> initValue,
-            boolean overwrite,
-            int weight,
-            boolean reverse)
-            implements TrackerConfig {
-        @Override
-        public FileConfig withoutWeight() {
-            return new FileConfig(name, file, interval, initValue, overwrite, 0, false);
-        }
-    }
-
-    /**
-     * Processes that must be running on this host, like keepalived's {@code track_process}. Zombies do not count.
-     *
-     * @param process the process name, optionally followed by parameters
-     * @param fullCommand whether the name is compared with the first word of the command line, instead of the
-     *     kernel's 15-byte process name
-     * @param paramMatch how the parameters are compared
-     * @param quorum the minimum number of matching processes
-     * @param quorumMax the maximum number of matching processes; empty for no limit
-     * @param forkDelay how long the check must pass before the tracker is up
-     * @param terminateDelay how long the check must fail before the tracker is down
-     */
-    record ProcessConfig(
-            String name,
-            List<String> process,
-            boolean fullCommand,
-            ParamMatch paramMatch,
-            int quorum,
-            Optional<Integer> quorumMax,
-            Duration interval,
-            Duration forkDelay,
-            Duration terminateDelay,
-            int weight,
-            boolean reverse)
-            implements TrackerConfig {
-
-        /** How a process's parameters are compared. */
-        public enum ParamMatch {
-            /** Parameters are ignored. */
-            ANY,
-            /** The parameters must equal the configured ones. */
-            EXACT,
-            /** The parameters must start with the configured ones. */
-            PARTIAL,
-            /** Like PARTIAL, but the last configured parameter only has to be a prefix. */
-            INITIAL
-        }
-
-        public ProcessConfig {
-            process = List.copyOf(process);
-        }
-
-        @Override
-        public ProcessConfig withoutWeight() {
-            return new ProcessConfig(
-                    name,
-                    process,
-                    fullCommand,
-                    paramMatch,
-                    quorum,
-                    quorumMax,
-                    interval,
-                    forkDelay,
-                    terminateDelay,
-                    0,
-                    false);
         }
     }
 }

@@ -9,8 +9,6 @@ public enum TrackerKind implements LabeledEnum {
     SCRIPT("scripts"),
     INTERFACE("interfaces"),
     CHECK("checks"),
-    FILE("files"),
-    PROCESS("processes"),
     SWARM("swarm");
 
     private final String key;

@@ -5,7 +5,6 @@ import dev.holdfast.vrrp.engine.spec.EngineSpec;
 import dev.holdfast.vrrp.engine.spec.EngineSpec.GroupSpec;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.LinkDelay;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -22,7 +21,6 @@ import java.util.stream.Stream;
  * @param trackers the definitions of all health checks, sorted by kind and name
  * @param groups the sync groups, sorted by name
  * @param startupDelay how long after the agent's start the instances only listen
- * @param fifo the named pipe to which each state transition is written, if any
  * @param realTime whether the event loop uses real-time scheduling where that is permitted
  * @param nodes the host names in the {@code priorities} maps of all instances
  * @param scriptsMayForce whether scripts may run {@code docker swarm init --force-new-cluster} although Holdfast
@@ -34,7 +32,6 @@ public record VrrpConfig(
         List<TrackerConfig> trackers,
         List<GroupConfig> groups,
         Duration startupDelay,
-        Optional<Path> fifo,
         boolean realTime,
         Set<String> nodes,
         boolean scriptsMayForce,
@@ -105,9 +102,9 @@ public record VrrpConfig(
         return SKEW_PER_PRIORITY.multipliedBy(HIGHEST_PRIORITY - highest);
     }
 
-    /** Returns the instances, with the trackers and the priority change setting of their sync groups added. */
+    /** Returns the instances, with the trackers of their sync groups added. */
     public List<InstanceConfig> effectiveInstances() {
-        return instances.stream().map(this::withGroupSettings).toList();
+        return instances.stream().map(this::withGroupTrackers).toList();
     }
 
     /** Returns whether any instance tracks the health of the local Swarm node. */
@@ -121,18 +118,13 @@ public record VrrpConfig(
         return instances.stream()
                 .filter(instance -> instance.name().equals(name))
                 .findFirst()
-                .map(this::withGroupSettings);
+                .map(this::withGroupTrackers);
     }
 
-    private InstanceConfig withGroupSettings(InstanceConfig instance) {
+    private InstanceConfig withGroupTrackers(InstanceConfig instance) {
         for (GroupConfig group : groups) {
             if (group.members().contains(instance.name())) {
-                boolean priorityChanges =
-                        instance.hooks().priorityChanges() || group.hooks().priorityChanges();
-                return new InstanceConfig(
-                        instance.spec(),
-                        instance.track().merge(group.track()),
-                        instance.hooks().withPriorityChanges(priorityChanges));
+                return new InstanceConfig(instance.spec(), instance.track().merge(group.track()), instance.hooks());
             }
         }
         return instance;

@@ -7,10 +7,8 @@ import dev.holdfast.config.report.Position;
 import dev.holdfast.keepalived.GarpOptions.GarpGroup;
 import dev.holdfast.keepalived.HoconWriter.Item;
 import dev.holdfast.keepalived.Preprocessor.Line;
-import dev.holdfast.vrrp.engine.spec.VirtualRule;
 import dev.holdfast.vrrp.net.IpFamily;
 import java.util.ArrayList;
-import java.util.EnumMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -21,19 +19,15 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Function;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /** Converts the statements of a keepalived.conf to HOCON, and warns about each one that it leaves out. */
-final class Converter implements TrackerAndRuleLookup {
-    private static final Pattern PRIORITY = Pattern.compile("\\b(priority|preference|pref|order)\\b");
+final class Converter {
 
     private final String file;
     private final ImportContext context;
     private final Diagnostics diagnostics;
     private final ValueParser values;
-    private final RoutingTableNames tables;
 
     private final ProtocolOptions protocol;
     private SortedSet<Position> linesForOtherHosts = new TreeSet<>();
@@ -43,19 +37,14 @@ final class Converter implements TrackerAndRuleLookup {
     private Optional<Item> startupDelay = Optional.empty();
     private Optional<Item> group4 = Optional.empty();
     private Optional<Item> group6 = Optional.empty();
-    private Optional<Item> priorityChanges = Optional.empty();
     private Optional<Item> scriptUser;
     private Optional<Item> scriptWriters = Optional.empty();
-    private Optional<Item> fifo = Optional.empty();
     private final Map<String, ScriptSection> scripts = new LinkedHashMap<>();
-    private final Map<String, TrackFileSection> files = new LinkedHashMap<>();
-    private final Map<String, TrackProcessSection> processes = new LinkedHashMap<>();
     private final Map<String, InstanceSection> instances = new LinkedHashMap<>();
     private final Map<String, GroupSection> groups = new LinkedHashMap<>();
     private final InterfaceDelays interfaceDelays = new InterfaceDelays();
     private final GarpOptions garp;
     private final List<GarpGroup> garpGroups = new ArrayList<>();
-    private final Map<IpFamily, Long> nextPriority = new EnumMap<>(IpFamily.class);
     private final Map<Position, String> omissions = new TreeMap<>();
 
     Converter(String file, ImportContext context) {
@@ -64,7 +53,6 @@ final class Converter implements TrackerAndRuleLookup {
         this.scriptUser = context.scriptUser()
                 .map(user -> new Item(HoconWriter.string(user), new Source(Position.of(file), "script_user")));
         this.diagnostics = new Diagnostics(file);
-        this.tables = new RoutingTableNames(context);
         this.values = new ValueParser(diagnostics);
         this.protocol = ProtocolOptions.global(diagnostics, values);
         this.garp = new GarpOptions(diagnostics, values);
@@ -93,31 +81,18 @@ final class Converter implements TrackerAndRuleLookup {
                             scripts,
                             statement,
                             name -> new ScriptSection(
-                                    diagnostics,
-                                    values,
-                                    name,
-                                    statement,
-                                    this::userOf,
-                                    scriptUser,
-                                    context.cannotRun()));
+                                    diagnostics, values, name, statement, scriptUser, context.cannotRun()));
                 case "vrrp_sync_group" ->
                     addSection(
                             groups,
                             statement,
-                            name -> new GroupSection(diagnostics, values, name, statement, scriptUser, this));
-                case "track_file", "vrrp_track_file" ->
-                    addSection(files, statement, name -> new TrackFileSection(diagnostics, values, name, statement));
-                case "vrrp_track_process" ->
-                    addSection(
-                            processes,
-                            statement,
-                            name -> new TrackProcessSection(diagnostics, values, name, statement));
+                            name -> new GroupSection(diagnostics, values, name, statement, scriptUser, scripts));
                 case "vrrp_instance" ->
                     addSection(
                             instances,
                             statement,
                             name -> new InstanceSection(
-                                    diagnostics, values, name, statement, vmacPrefix, scriptUser, this));
+                                    diagnostics, values, name, statement, vmacPrefix, scriptUser, scripts));
                 case "interface_up_down_delays" -> interfaceDelays.read(statement, diagnostics);
                 case "garp_group" -> garpGroups.add(new GarpGroup(diagnostics, values, statement));
                 case "static_ipaddress", "static_routes", "static_rules" -> leaveOutStatic(statement);
@@ -138,20 +113,11 @@ final class Converter implements TrackerAndRuleLookup {
                 "is ignored, so this host will lose these entries when keepalived stops; move them to the host's"
                         + " network configuration: "
                         + String.join(", ", entries));
-        if (block.keyword().equals("static_rules")) {
-            for (String entry : entries) {
-                try {
-                    rule(entry);
-                } catch (IllegalArgumentException e) {
-                    // Only a valid rule uses up one of the automatic priorities.
-                }
-            }
-        }
     }
 
     private void leaveOut(Statement statement) {
         String keyword = statement.keyword();
-        diagnostics.keywordLeftOut(statement.at(), keyword, Block.TOP, keyword);
+        diagnostics.notConverted(statement, keyword, Block.TOP);
         omissions.put(statement.at(), keyword);
         // Also warn about the known keywords inside the block.
         for (Statement inner : statement.inner()) {
@@ -211,21 +177,10 @@ final class Converter implements TrackerAndRuleLookup {
                     group6 = TransportOptions.group(diagnostics, values.string(statement, label), IpFamily.IPV6);
                 case "vrrp_version" -> version = values.number(statement, label);
                 case "vrrp_startup_delay" -> startupDelay = values.duration(statement, label);
-                case "vrrp_notify_priority_changes" -> priorityChanges = values.flag(statement, label);
                 case "vmac_prefix" -> vmacPrefix = values.word(statement, label);
-                case "script_user" -> scriptUser = userOf(statement, label);
+                case "script_user" -> scriptUser = values.scriptUser(statement, label);
                 case "enable_script_security" ->
                     scriptWriters = Optional.of(new Item("root", new Source(statement.at(), label)));
-                // keepalived writes VRRP transitions to both FIFOs.
-                case "vrrp_notify_fifo" -> fifo = values.string(statement, label);
-                case "notify_fifo" -> {
-                    if (fifo.isEmpty()) {
-                        fifo = values.string(statement, label);
-                    } else {
-                        diagnostics.notCarried(
-                                statement.at(), label, "only one FIFO is supported, so vrrp_notify_fifo is used");
-                    }
-                }
                 case "router_id" -> {
                     routerId = values.word(statement, label);
                     diagnostics.notCarried(
@@ -238,7 +193,7 @@ final class Converter implements TrackerAndRuleLookup {
                     if (readGarpOption(statement, label)) {
                         continue;
                     }
-                    diagnostics.keywordLeftOut(statement.at(), label, Block.GLOBAL_DEFS, statement.keyword());
+                    diagnostics.notConverted(statement, label, Block.GLOBAL_DEFS);
                     omissions.put(statement.at(), statement.keyword());
                 }
             }
@@ -250,51 +205,6 @@ final class Converter implements TrackerAndRuleLookup {
         return keyword.startsWith("vrrp_")
                 && Keywords.find(Block.GLOBAL_DEFS, keyword).isPresent()
                 && garp.read(keyword.substring("vrrp_".length()), statement, label);
-    }
-
-    private Optional<Item> userOf(Statement statement, String label) {
-        return statement.arguments().size() == 2
-                ? Optional.of(values.user(statement, 0, label))
-                : values.string(statement, label);
-    }
-
-    /** keepalived resolves names while it reads, so it does not find later definitions. */
-    @Override
-    public Optional<String> whyUntracked(String keyword, String name) {
-        if (keyword.equals("track_interface")) {
-            return Optional.empty();
-        }
-        TrackerSection section = tracked(keyword, name);
-        return section == null ? Optional.of("it is not defined above this line") : section.cannotRun();
-    }
-
-    @Override
-    public String weight(String keyword, String name) {
-        TrackerSection section = tracked(keyword, name);
-        return section == null ? "0" : section.weight();
-    }
-
-    private @Nullable TrackerSection tracked(String keyword, String name) {
-        return switch (keyword) {
-            case "track_script" -> scripts.get(name);
-            case "track_file" -> files.get(name);
-            default -> processes.get(name);
-        };
-    }
-
-    @Override
-    public VirtualRule rule(String text) {
-        VirtualRule rule = VirtualRule.parse(text);
-        if (PRIORITY.matcher(text).find()) {
-            return rule;
-        }
-        long priority = nextPriority.merge(rule.family(), VirtualRule.DEFAULT_PRIORITY, (next, _) -> next - 1);
-        return VirtualRule.parse(text + " priority " + priority);
-    }
-
-    @Override
-    public String table(String name) {
-        return name.matches("\\d+") ? name : tables.number(name);
     }
 
     /** keepalived skips a second block with the same name. */
@@ -321,8 +231,6 @@ final class Converter implements TrackerAndRuleLookup {
 
     private HoconWriter write() {
         scripts.values().removeIf(section -> section.cannotRun().isPresent());
-        files.values().removeIf(section -> section.cannotRun().isPresent());
-        processes.values().removeIf(section -> section.cannotRun().isPresent());
         Set<String> ungrouped = new HashSet<>(instances.keySet());
         groups.values().removeIf(group -> !group.keepMembers(instances.keySet(), ungrouped));
         instances.forEach((name, instance) -> {
@@ -354,17 +262,10 @@ final class Converter implements TrackerAndRuleLookup {
         writeScriptWriters(writer);
         interfaceDelays.write(writer);
         InstanceSection.Globals globals = new InstanceSection.Globals(
-                version.map(Item::rendered).orElse("2"), protocol, garp, garpGroups, group4, group6, priorityChanges);
+                version.map(Item::rendered).orElse("2"), protocol, garp, garpGroups, group4, group6);
         writer.putSections("instances", instances, section -> section.write(writer, globals));
         writer.putSections("groups", groups, section -> section.write(writer));
         writer.putSections("scripts", scripts, section -> section.write(writer));
-        writer.putSections("files", files, section -> section.write(writer));
-        writer.putSections("processes", processes, section -> section.write(writer));
-        fifo.ifPresent(path -> {
-            writer.open("notify");
-            writer.put("fifo", path);
-            writer.close();
-        });
         writer.close();
         writer.comment("Swarm self-healing is enabled by default, with the guarded policy. To disable it, set:");
         writer.comment("swarm.enabled = false");

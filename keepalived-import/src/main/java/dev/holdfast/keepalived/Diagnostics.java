@@ -43,6 +43,25 @@ final class Diagnostics {
         notCarried(source.position(), source.label(), why);
     }
 
+    /** Reports a statement that is not converted: as an error if ignoring it would change the failover. */
+    void notConverted(Statement statement, String label, Keywords.Block block) {
+        Optional<Keywords.Keyword> rejected =
+                Keywords.find(block, statement.keyword()).filter(known -> known.outcome() == Keywords.Outcome.REJECTED);
+        if (rejected.isEmpty()) {
+            keywordLeftOut(statement.at(), label, block, statement.keyword());
+        } else if (List.of().equals(statement.block())) {
+            // Templates often generate a block even if they have nothing to put in it.
+            warn(WarningReason.UNSUPPORTED_KEYWORD, statement.at(), label, "is empty and is ignored");
+        } else {
+            fault(
+                    FaultReason.UNSUPPORTED,
+                    statement.at(),
+                    label,
+                    "",
+                    rejected.get().note());
+        }
+    }
+
     /** Warns about a keyword that is unsupported, misplaced or unknown in the given block. */
     void keywordLeftOut(Position at, String label, Keywords.Block block, String keyword) {
         boolean isUnsupported = Keywords.find(block, keyword)

@@ -5,21 +5,20 @@ import dev.holdfast.keepalived.HoconWriter.Item;
 import dev.holdfast.keepalived.Statement.Word;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 
 /** One {@code vrrp_sync_group}. */
 final class GroupSection extends NamedSection {
     private final List<Item> members = new ArrayList<>();
     private final TrackBlocks tracks;
     private final NotifyOptions hooks;
-    private @Nullable Item priorityChanges;
     private boolean usesWeights;
 
     /**
      * @param scriptUser the default user of hooks
-     * @param definitions what can be tracked
+     * @param scripts the scripts that are defined above this block, by name
      */
     GroupSection(
             Diagnostics diagnostics,
@@ -27,9 +26,9 @@ final class GroupSection extends NamedSection {
             String name,
             Statement section,
             Optional<Item> scriptUser,
-            TrackerAndRuleLookup definitions) {
+            Map<String, ScriptSection> scripts) {
         super(diagnostics, values, Block.VRRP_SYNC_GROUP, name, section);
-        this.tracks = new TrackBlocks(diagnostics, values, definitions);
+        this.tracks = new TrackBlocks(diagnostics, values, scripts);
         this.hooks = new NotifyOptions(diagnostics, values, scriptUser);
         readAll(section);
     }
@@ -45,8 +44,6 @@ final class GroupSection extends NamedSection {
         }
         switch (statement.keyword()) {
             case "group" -> members(statement, label);
-            case "notify_priority_changes" ->
-                priorityChanges = values.flag(statement, label).orElse(priorityChanges);
             case "sync_group_tracking_weight", "global_tracking" -> usesWeights = true;
             default -> {
                 return false;
@@ -108,7 +105,6 @@ final class GroupSection extends NamedSection {
     void write(HoconWriter writer) {
         open(writer);
         writer.putListIfAny("members", members);
-        writer.putIfSet("notify-priority-changes", priorityChanges);
         tracks.write(writer, "the VIPs of its members");
         hooks.write(writer);
         writer.close();

@@ -186,7 +186,7 @@ final class IncludeFiles {
     }
 
     /** The regular files that match, by name; a pattern without braces. Stops when the limit is reached. */
-    static List<Path> files(Path folder, String pattern, WorkLimit limit) {
+    private static List<Path> files(Path folder, String pattern, WorkLimit limit) {
         List<Path> found = List.of(pattern.startsWith("/") ? Path.of("/") : folder);
         for (String segment : pattern.split("/", -1)) {
             if (segment.isEmpty()) {

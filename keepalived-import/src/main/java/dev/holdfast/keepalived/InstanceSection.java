@@ -7,10 +7,10 @@ import dev.holdfast.config.report.ConfigFault.FaultReason;
 import dev.holdfast.config.report.ConfigWarning.WarningReason;
 import dev.holdfast.keepalived.GarpOptions.GarpGroup;
 import dev.holdfast.keepalived.HoconWriter.Item;
-import dev.holdfast.vrrp.engine.spec.VirtualRoute;
 import dev.holdfast.vrrp.net.IpFamily;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -27,13 +27,10 @@ final class InstanceSection extends NamedSection {
             "preempt",
             "preempt-delay",
             "promote-secondaries",
-            "track-interface",
-            "notify-priority-changes");
+            "track-interface");
 
     private final AddressSection addresses;
     private final AddressSection excluded;
-    private final RoutingSection routes;
-    private final RoutingSection rules;
     private final TransportOptions transport;
     private final ProtocolOptions protocol;
     private final TrackBlocks tracks;
@@ -50,7 +47,7 @@ final class InstanceSection extends NamedSection {
     /**
      * @param vmacPrefix the {@code vmac_prefix} for interface names, if set
      * @param scriptUser the default user of hooks
-     * @param definitions what can be tracked
+     * @param scripts the scripts that are defined above this block, by name
      */
     InstanceSection(
             Diagnostics diagnostics,
@@ -59,16 +56,14 @@ final class InstanceSection extends NamedSection {
             Statement section,
             Optional<String> vmacPrefix,
             Optional<Item> scriptUser,
-            TrackerAndRuleLookup definitions) {
+            Map<String, ScriptSection> scripts) {
         super(diagnostics, values, Block.VRRP_INSTANCE, name, section);
         this.virtualMac = new VirtualMacSection(diagnostics, vmacPrefix);
         this.addresses = new AddressSection(diagnostics, values, true);
         this.excluded = new AddressSection(diagnostics, values, false);
-        this.routes = new RoutingSection(diagnostics, values, definitions, "route", VirtualRoute::parse);
-        this.rules = new RoutingSection(diagnostics, values, definitions, "rule", definitions::rule);
         this.transport = new TransportOptions(diagnostics, values);
         this.protocol = ProtocolOptions.ofInstance(diagnostics, values);
-        this.tracks = new TrackBlocks(diagnostics, values, definitions);
+        this.tracks = new TrackBlocks(diagnostics, values, scripts);
         this.hooks = new NotifyOptions(diagnostics, values, scriptUser);
         this.garp = new GarpOptions(diagnostics, values);
         readAll(section);
@@ -104,12 +99,9 @@ final class InstanceSection extends NamedSection {
             case "preempt_delay" -> set("preempt-delay", values.duration(statement, label));
             case "virtual_ipaddress" -> addresses.read(statement, label);
             case "virtual_ipaddress_excluded" -> excluded.read(statement, label);
-            case "virtual_routes" -> routes.read(statement, label);
-            case "virtual_rules" -> rules.read(statement, label);
             case "promote_secondaries" -> set("promote-secondaries", flag(statement, label, "true", source));
             case "dont_track_primary" -> set("track-interface", flag(statement, label, "false", source));
             case "notify_master_rx_lower_pri" -> hooks.readRivalGone(statement, label);
-            case "notify_priority_changes" -> set("notify-priority-changes", values.flag(statement, label));
             case "authentication" -> authentication(statement, label, source);
             case "use_vmac" -> virtualMac.use(statement, source);
             case "vmac_xmit_base" -> virtualMac.transmitFromBase(source);
@@ -224,12 +216,10 @@ final class InstanceSection extends NamedSection {
             GarpOptions garp,
             List<GarpGroup> garpGroups,
             Optional<Item> group4,
-            Optional<Item> group6,
-            Optional<Item> priorityChanges) {}
+            Optional<Item> group6) {}
 
     void write(HoconWriter writer, Globals globals) {
         ProtocolOptions globalProtocol = globals.protocol();
-        globals.priorityChanges().ifPresent(flag -> settings.putIfAbsent("notify-priority-changes", flag));
         boolean ipv6 = addresses.isIpv6();
         Item ownVersion = ipv6 ? versionOverIpv6(protocol.isStrict(globalProtocol)) : settings.get("version");
         boolean isV3 = ownVersion == null
@@ -272,8 +262,6 @@ final class InstanceSection extends NamedSection {
             diagnostics.warnSurprise(header, "has no VIP, as in keepalived; only its hooks can move an address");
         }
         writer.putListIfAny("excluded-addresses", excluded.items());
-        writer.putListIfAny("routes", routes.items());
-        writer.putListIfAny("rules", rules.items());
         protocol.write(writer, globalProtocol);
         // keepalived accepts signed advertisements only from peers.
         transport.write(

@@ -8,7 +8,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /** A block of keepalived.conf that has a name, and becomes a HOCON object of that name. */
-abstract sealed class NamedSection permits InstanceSection, GroupSection, TrackerSection {
+abstract sealed class NamedSection permits InstanceSection, GroupSection, ScriptSection {
     final Diagnostics diagnostics;
     final ValueParser values;
 
@@ -37,7 +37,8 @@ abstract sealed class NamedSection permits InstanceSection, GroupSection, Tracke
         for (Statement statement : section.inner()) {
             String label = header.label() + ": " + statement.keyword();
             if (!read(statement, label, new Source(statement.at(), label))) {
-                leaveOut(statement.at(), label, block, statement.keyword());
+                diagnostics.notConverted(statement, label, block);
+                omissions.put(statement.at(), statement.keyword());
             }
         }
     }

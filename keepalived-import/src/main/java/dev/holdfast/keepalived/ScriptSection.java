@@ -8,16 +8,14 @@ import java.util.Optional;
 import java.util.function.BiFunction;
 
 /** One {@code vrrp_script}. */
-final class ScriptSection extends TrackerSection {
+final class ScriptSection extends NamedSection {
     private static final List<String> KEYS =
             List.of("command", "interval", "timeout", "rise", "fall", "weight", "reverse", "init", "user");
 
-    private final BiFunction<Statement, String, Optional<Item>> userOf;
     private final Optional<String> cannotRun;
     private Optional<String> program = Optional.empty();
 
     /**
-     * @param userOf reads the user from a line
      * @param scriptUser the default user
      * @param hostCheck {@link ImportContext#cannotRun}
      */
@@ -26,14 +24,13 @@ final class ScriptSection extends TrackerSection {
             ValueParser values,
             String name,
             Statement section,
-            BiFunction<Statement, String, Optional<Item>> userOf,
             Optional<Item> scriptUser,
             BiFunction<String, Optional<String>, Optional<String>> hostCheck) {
-        super(diagnostics, values, Block.VRRP_SCRIPT, name, section, KEYS);
-        this.userOf = userOf;
+        super(diagnostics, values, Block.VRRP_SCRIPT, name, section);
         readAll(section);
-        scriptUser.ifPresent(user -> setIfAbsent("user", user));
-        Optional<String> user = get("user").map(item -> item.rendered().replace("\"", ""));
+        scriptUser.ifPresent(user -> settings.putIfAbsent("user", user));
+        Optional<String> user = Optional.ofNullable(settings.get("user"))
+                .map(item -> item.rendered().replace("\"", ""));
         this.cannotRun = program.isEmpty()
                 ? Optional.of("it has no \"script\" line")
                 : program.flatMap(found -> hostCheck.apply(found, user));
@@ -51,9 +48,9 @@ final class ScriptSection extends TrackerSection {
             }
             case "interval", "timeout" -> set(statement.keyword(), values.duration(statement, statementLabel));
             case "rise", "fall" -> set(statement.keyword(), values.number(statement, statementLabel));
-            case "weight" -> readWeight(statement, statementLabel);
+            case "weight" -> readWeight(statement, statementLabel, source);
             case "init_fail" -> set("init", Optional.of(new Item("down", source)));
-            case "user" -> set("user", userOf.apply(statement, statementLabel));
+            case "user" -> set("user", values.scriptUser(statement, statementLabel));
             default -> {
                 return false;
             }
@@ -61,8 +58,37 @@ final class ScriptSection extends TrackerSection {
         return true;
     }
 
-    @Override
+    /** Reads the weight, which {@code reverse} may follow. */
+    private void readWeight(Statement statement, String statementLabel, Source source) {
+        List<String> words = statement.words();
+        if (words.isEmpty()) {
+            // This reports the missing value.
+            values.number(statement, statementLabel);
+            return;
+        }
+        // keepalived accepts any number here; a priority is at most 254 anyway.
+        set(
+                "weight",
+                values.weight(words.getFirst(), Integer.MAX_VALUE, source).map(number -> new Item(number, source)));
+        if (words.contains("reverse")) {
+            settings.putIfAbsent("reverse", new Item("true", source));
+        }
+    }
+
+    /** Returns the reason why keepalived ignores this script; empty if it runs the script. */
     Optional<String> cannotRun() {
         return cannotRun;
+    }
+
+    /** Returns the script's own weight, which applies unless a {@code track_script} entry overrides it. */
+    String weight() {
+        Item weight = settings.get("weight");
+        return weight == null ? "0" : weight.rendered();
+    }
+
+    void write(HoconWriter writer) {
+        open(writer);
+        writer.putAll(KEYS, settings);
+        writer.close();
     }
 }

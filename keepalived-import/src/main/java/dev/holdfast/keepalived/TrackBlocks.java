@@ -3,27 +3,32 @@ package dev.holdfast.keepalived;
 import dev.holdfast.keepalived.HoconWriter.Item;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 
 /** The {@code track_} blocks of an instance or a sync group. */
 final class TrackBlocks {
     private final Diagnostics diagnostics;
     private final ValueParser values;
-    private final TrackerAndRuleLookup definitions;
+    private final Map<String, ScriptSection> definitions;
     private final List<Ignored> ignored = new ArrayList<>();
     private final List<Reference> scripts = new ArrayList<>();
     private final List<Reference> interfaces = new ArrayList<>();
-    private final List<Reference> files = new ArrayList<>();
-    private final List<Reference> processes = new ArrayList<>();
     private Optional<Item> swarm = Optional.empty();
 
-    /** One tracked thing. */
-    private record Reference(String name, Optional<String> weight, Optional<Boolean> reverse, Source source) {}
+    /** A tracked script or interface. If the entry has no weight of its own, {@code defaultWeight} applies. */
+    private record Reference(
+            String name, Optional<String> weight, String defaultWeight, Optional<Boolean> reverse, Source source) {
+        boolean isWeighted() {
+            return !weight.orElse(defaultWeight).equals("0");
+        }
+    }
 
     /** A reference that keepalived ignores. */
     private record Ignored(String name, String why, Source source) {}
 
-    TrackBlocks(Diagnostics diagnostics, ValueParser values, TrackerAndRuleLookup definitions) {
+    TrackBlocks(Diagnostics diagnostics, ValueParser values, Map<String, ScriptSection> definitions) {
         this.definitions = definitions;
         this.diagnostics = diagnostics;
         this.values = values;
@@ -34,8 +39,6 @@ final class TrackBlocks {
         switch (statement.keyword()) {
             case "track_script" -> references(statement, label, scripts);
             case "track_interface" -> references(statement, label, interfaces);
-            case "track_file" -> references(statement, label, files);
-            case "track_process" -> references(statement, label, processes);
             default -> {
                 return false;
             }
@@ -48,54 +51,32 @@ final class TrackBlocks {
         swarm = Optional.of(new Item("auto", instance));
     }
 
-    /** Whether nothing is tracked. */
-    boolean isEmpty() {
-        return scripts.isEmpty() && interfaces.isEmpty() && files.isEmpty() && processes.isEmpty();
-    }
-
-    /**
-     * Leaves out scripts and files with a weight, which keepalived ignores in some instances. There, a file's default
-     * weight 1 becomes 0: any value except 0 is a fault. Interfaces and processes keep their weights.
-     */
+    /** Drops the scripts that have a weight, which keepalived ignores in some instances. Interfaces keep theirs. */
     void ignoreWeights(String why) {
-        files.replaceAll(file -> weight("track_file", file).equals("1")
-                ? new Reference(file.name(), Optional.of("0"), file.reverse(), file.source())
-                : file);
-        scripts.removeIf(script -> isIgnored("track_script", script, why));
-        files.removeIf(file -> isIgnored("track_file", file, why));
+        for (Reference script : List.copyOf(scripts)) {
+            if (script.isWeighted()) {
+                scripts.remove(script);
+                ignored.add(new Ignored(script.name(), why, script.source()));
+            }
+        }
     }
 
     /** Makes each failure a FAULT, as keepalived does in a group that has a member with priority 255. */
     void clearWeights(String why) {
-        clearWeights("track_script", scripts, why);
-        clearWeights("track_interface", interfaces, why);
-        clearWeights("track_file", files, why);
-        clearWeights("track_process", processes, why);
+        scripts.replaceAll(script -> withoutWeight(script, why));
+        interfaces.replaceAll(link -> withoutWeight(link, why));
     }
 
-    private void clearWeights(String keyword, List<Reference> references, String why) {
-        references.replaceAll(reference -> {
-            if (weight(keyword, reference).equals("0")) {
-                return reference;
-            }
-            diagnostics.warnSurprise(
-                    reference.source(),
-                    reference.name() + " is tracked without a weight, as in keepalived, so its failure causes FAULT: "
-                            + why);
-            return new Reference(reference.name(), Optional.of("0"), reference.reverse(), reference.source());
-        });
-    }
-
-    private boolean isIgnored(String keyword, Reference reference, String why) {
-        boolean hasWeight = !weight(keyword, reference).equals("0");
-        if (hasWeight) {
-            ignored.add(new Ignored(reference.name(), why, reference.source()));
+    private Reference withoutWeight(Reference reference, String why) {
+        if (!reference.isWeighted()) {
+            return reference;
         }
-        return hasWeight;
-    }
-
-    private String weight(String keyword, Reference reference) {
-        return reference.weight().orElseGet(() -> definitions.weight(keyword, reference.name()));
+        diagnostics.warnSurprise(
+                reference.source(),
+                reference.name() + " is tracked without a weight, as in keepalived, so its failure causes FAULT: "
+                        + why);
+        return new Reference(
+                reference.name(), Optional.of("0"), reference.defaultWeight(), reference.reverse(), reference.source());
     }
 
     /** Leaves out the instance's own interface: it is always tracked, and keepalived ignores a weight of it. */
@@ -113,14 +94,15 @@ final class TrackBlocks {
 
     /** Reads the lines of a block: a name, and {@code weight NUMBER [reverse]} if it has its own. */
     private void references(Statement statement, String label, List<Reference> into) {
+        boolean isScript = statement.keyword().equals("track_script");
         for (Statement entry : values.entries(statement, label)) {
             Source source = new Source(entry.at(), label);
             // A trailing comma is a typo after an interface, but can be part of a tracker's name.
-            String name = statement.keyword().equals("track_interface")
-                    ? values.withoutComma(entry.keyword(), entry.at(), label)
-                    : ValueParser.name(entry.keyword());
+            String name = isScript
+                    ? ValueParser.name(entry.keyword())
+                    : values.withoutComma(entry.keyword(), entry.at(), label);
             List<String> words = entry.words();
-            Optional<String> why = definitions.whyUntracked(statement.keyword(), name);
+            Optional<String> why = isScript ? whyUntracked(name) : Optional.empty();
             if (why.isPresent()) {
                 ignored.add(new Ignored(name, why.get(), source));
             } else if (!words.isEmpty()
@@ -133,10 +115,17 @@ final class TrackBlocks {
                 into.add(new Reference(
                         name,
                         words.stream().skip(1).findFirst().flatMap(weight -> values.weight(weight, 254, source)),
+                        isScript ? Objects.requireNonNull(definitions.get(name)).weight() : "0",
                         words.stream().skip(2).findFirst().map(word -> word.equals("reverse")),
                         source));
             }
         }
+    }
+
+    /** keepalived resolves names while it reads the file, so it does not find a script that is defined later. */
+    private Optional<String> whyUntracked(String script) {
+        ScriptSection definition = definitions.get(script);
+        return definition == null ? Optional.of("it is not defined above this line") : definition.cannotRun();
     }
 
     /** @param addressesText the addresses of the instance or group, as text for warnings */
@@ -147,14 +136,12 @@ final class TrackBlocks {
                     reference.name() + " cannot move " + addressesText + " away from this host, as in keepalived: "
                             + reference.why());
         }
-        if (isEmpty() && swarm.isEmpty()) {
+        if (scripts.isEmpty() && interfaces.isEmpty() && swarm.isEmpty()) {
             return;
         }
         writer.open("track");
         write(writer, "scripts", scripts);
         write(writer, "interfaces", interfaces);
-        write(writer, "files", files);
-        write(writer, "processes", processes);
         swarm.ifPresent(value -> {
             writer.comment(
                     "Added by Holdfast: once this host is in a Swarm, the VIP fails over if Docker is down or the"

@@ -307,8 +307,13 @@ final class ValueParser {
         return line.matches("[^/\\s'\"<>]+/.*") ? Optional.of("its path does not begin with /") : Optional.empty();
     }
 
+    /** Reads the {@code USER [GROUP]} of a {@code user} or {@code script_user} line. */
+    Optional<Item> scriptUser(Statement statement, String label) {
+        return statement.arguments().size() == 2 ? Optional.of(user(statement, 0, label)) : string(statement, label);
+    }
+
     /** The user of a script: the argument at {@code index}. A group may follow. */
-    Item user(Statement statement, int index, String label) {
+    private Item user(Statement statement, int index, String label) {
         String user = statement.arguments().get(index).text();
         if (statement.arguments().size() > index + 1) {
             user += ":" + statement.arguments().get(index + 1).text();

@@ -1,6 +1,5 @@
 /**
- * Converts keepalived.conf to HOCON. It changes nothing on the host, and reads only included files and iproute2's table
- * names.
+ * Converts keepalived.conf to HOCON. It changes nothing on the host, and reads only included files.
  */
 @NullMarked
 package dev.holdfast.keepalived;

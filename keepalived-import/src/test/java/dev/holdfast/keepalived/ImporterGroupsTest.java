@@ -41,7 +41,6 @@ class ImporterGroupsTest {
             vrrp_instance VI_2 {
               interface eth1
               virtual_router_id 52
-              notify_priority_changes off
               virtual_ipaddress { 10.0.1.70/24 }
             }
             vrrp_script disk {
@@ -60,7 +59,6 @@ class ImporterGroupsTest {
         LoadedConfig loaded = load("""
                 global_defs {
                   vrrp_startup_delay 5.5
-                  vrrp_notify_priority_changes
                 }
                 vrrp_sync_group G1 {
                   group {
@@ -74,7 +72,6 @@ class ImporterGroupsTest {
                   }
                   notify /bin/any
                   notify_master "/bin/master G1"
-                  notify_priority_changes true
                   sync_group_tracking_weight
                 }
                 """);
@@ -90,12 +87,8 @@ class ImporterGroupsTest {
             assertThat(group.hooks().master()).containsExactly(hook("/bin/master", "G1"));
             assertThat(group.hooks().all()).hasSize(2);
             assertThat(group.hooks().maxWait()).isEqualTo(NotifyConfig.DEFAULT_WAIT);
-            assertThat(group.hooks().priorityChanges()).isTrue();
         });
         assertThat(vrrp.startupDelay()).isEqualTo(Duration.ofMillis(5500));
-        assertThat(vrrp.instances())
-                .extracting(instance -> instance.hooks().priorityChanges())
-                .containsExactly(true, false);
         assertThat(loaded.warnings()).isEmpty();
     }
 
@@ -165,32 +158,29 @@ class ImporterGroupsTest {
 
     @Test
     void ignoresInvalidBooleanFlag() throws ConfigException {
-        LoadedConfig loaded = load("global_defs {\n  vrrp_notify_priority_changes maybe\n}\n");
+        LoadedConfig loaded = load("global_defs {\n  vrrp_strict maybe\n}\n");
 
-        assertThat(loaded.config().vrrp().instances().getFirst().hooks().priorityChanges())
+        assertThat(loaded.config()
+                        .vrrp()
+                        .instances()
+                        .getFirst()
+                        .spec()
+                        .receiveChecks()
+                        .strict())
                 .isFalse();
         assertThat(loaded.warnings())
                 .extracting(ConfigWarning::message)
-                .anyMatch(
-                        message -> message.startsWith(
-                                "k.conf:16: global_defs: vrrp_notify_priority_changes: maybe is ignored along with its keyword"));
+                .anyMatch(message -> message.startsWith(
+                        "k.conf:15: global_defs: vrrp_strict: maybe is ignored along with its keyword"));
     }
 
-    /** As observed with keepalived 2.2.7: in a group member, a file's default weight of 1 is treated as 0. */
-    @ParameterizedTest
-    @CsvSource({"'', true", "weight 0, true", "weight 1, true", "weight 5, false"})
-    void tracksOnlyUnweightedFilesInGroupMember(String weight, boolean isTracked) throws ConfigException {
+    @Test
+    void keepsInterfaceWeightInGroupMember() throws ConfigException {
         LoadedConfig loaded = load("""
-                track_file level {
-                  file /run/level
-                }
                 vrrp_instance VI_3 {
                   interface eth0
                   virtual_router_id 53
                   virtual_ipaddress { 10.0.3.70/24 }
-                  track_file {
-                    level %s
-                  }
                   track_interface {
                     eth7 weight -50
                   }
@@ -198,10 +188,9 @@ class ImporterGroupsTest {
                 vrrp_sync_group G1 {
                   group { VI_1 VI_3 }
                 }
-                """.formatted(weight));
+                """);
 
         TrackConfig track = loaded.config().vrrp().instances().getLast().track();
-        assertThat(track.files()).isEqualTo(isTracked ? List.of(new TrackerReference("level", 0, false)) : List.of());
         assertThat(track.interfaces()).containsExactly(new TrackerReference("eth7", -50, false));
     }
 

@@ -183,24 +183,6 @@ class ImporterLeniencyTest {
     }
 
     @ParameterizedTest
-    @CsvSource(delimiter = '|', textBlock = """
-            default via inet6 fd00::1 dev eth0                                        | default via fd00::1 dev eth0 inet6
-            10.1.0.0/24 via 10.0.0.1 or 10.0.0.2 dev eth0                             | 10.1.0.0/24 nexthop via 10.0.0.1 dev eth0 nexthop via 10.0.0.2 dev eth0
-            10.1.0.0/24 nexthop via 10.0.0.1 weight 1 nexthop via inet 10.0.0.2       | 10.1.0.0/24 nexthop via 10.0.0.1 nexthop via 10.0.0.2
-            """)
-    void keepsAllGatewaysOfRoute(String line, String route) throws ConfigException {
-        assertThat(load(OPEN_INSTANCE + "virtual_routes {\n" + line + "\n}\n}")
-                        .config()
-                        .vrrp()
-                        .specs()
-                        .getFirst()
-                        .routing()
-                        .routes())
-                .singleElement()
-                .hasToString(route);
-    }
-
-    @ParameterizedTest
     @CsvSource(delimiter = '@', quoteCharacter = '"', textBlock = """
             /bin/ps ax|grep -q web          @ /bin/sh
             /bin/a;/bin/b                   @ /bin/sh
@@ -221,15 +203,6 @@ class ImporterLeniencyTest {
                         .command()
                         .argv())
                 .startsWith(program);
-    }
-
-    @Test
-    void resolvesTableNamesAndClearsHostBitsInRules() {
-        String rules = "virtual_rules {\nfrom 10.0.0.70/24 table isp\nto fd00:0:0:1::70/48 lookup isp\n}\n}";
-        // The context's file reader supplies the content of iproute2's rt_tables.
-        ImportContext context = TextImport.context(Optional.of(_ -> "#7 isp\n200\tisp\n"), "host", Optional.empty());
-        assertThat(ConversionResult.of("k.conf", OPEN_INSTANCE + rules, context).hocon())
-                .contains("from 10.0.0.0/24 table 200", "to fd00::/48 table 200");
     }
 
     @Test

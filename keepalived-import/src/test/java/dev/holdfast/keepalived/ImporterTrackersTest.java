@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.holdfast.config.TrackConfig;
 import dev.holdfast.config.TrackConfig.TrackerReference;
 import dev.holdfast.config.TrackerConfig.ScriptConfig;
-import dev.holdfast.config.TrackerKind;
 import dev.holdfast.config.VrrpConfig;
 import dev.holdfast.config.loader.HoconLoader;
 import dev.holdfast.config.loader.LoadedConfig;
@@ -22,9 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/**
- * Tests the import of keepalived's health checks (tracked scripts, files and processes) and of its notify FIFO.
- */
+/** Tests the import of keepalived's tracked scripts and interfaces. */
 class ImporterTrackersTest {
     private static final HoconLoader LOADER = new HoconLoader(Map.of(), () -> "host");
 
@@ -34,68 +31,6 @@ class ImporterTrackersTest {
 
     private static VrrpConfig load(KeepalivedImporter.ImportResult imported) throws ConfigException {
         return LOADER.load("f.conf", imported.hocon()).config().vrrp();
-    }
-
-    @Test
-    void convertsFileAndProcessTrackers() throws ConfigException {
-        KeepalivedImporter.ImportResult imported = importText("""
-                global_defs {
-                    vrrp_notify_fifo /run/vrrp.fifo
-                }
-                track_file drain {
-                    file "/run/drain file"
-                    weight -2 reverse
-                    init_file 7 overwrite
-                }
-                vrrp_track_file old {
-                    file /run/old
-                    init_file
-                }
-                vrrp_track_process lb {
-                    process "/usr/sbin/a b" -f "c d"
-                    param_match partial
-                    quorum 2
-                    quorum_max 4
-                    fork_delay 0.5
-                    terminate_delay 2
-                    full_command
-                    weight 5 reverse
-                }
-                vrrp_track_process plain {
-                    process haproxy
-                    delay 1
-                }
-                vrrp_instance VI_1 {
-                    interface eth0
-                    virtual_router_id 51
-                    virtual_ipaddress {
-                        10.0.0.70/24
-                    }
-                    track_file {
-                        drain
-                        old weight 3 reverse
-                    }
-                    track_process {
-                        lb weight -10
-                        plain
-                    }
-                }
-                """);
-
-        VrrpConfig vrrp = load(imported);
-
-        assertThat(imported.warnings()).isEmpty();
-        assertThat(vrrp.fifo()).contains(Path.of("/run/vrrp.fifo"));
-        TrackConfig track = vrrp.instances().getFirst().track();
-        assertThat(track.of(TrackerKind.FILE))
-                .containsExactly(new TrackerReference("drain", -2, true), new TrackerReference("old", 3, true));
-        assertThat(track.of(TrackerKind.PROCESS))
-                .as("a process without a weight gets weight 0, which means FAULT while it is down")
-                .containsExactly(new TrackerReference("lb", -10, true), new TrackerReference("plain", 0, false));
-        assertThat(imported.hocon())
-                .contains("file = \"/run/drain file\"", "init-value = 7", "overwrite = true", "init-value = 0")
-                .contains("process = [\"/usr/sbin/a b\", \"-f\", \"c d\"]", "param-match = partial")
-                .contains("quorum = 2", "quorum-max = 4", "fork-delay = 500ms", "terminate-delay = 2s");
     }
 
     /** If only Holdfast tracked these entries, it could release an address that keepalived would keep. */
@@ -226,20 +161,5 @@ class ImporterTrackersTest {
         assertThat(imported.warnings().stream().map(ConfigWarning::text))
                 .filteredOn(text -> text.startsWith("/bin/a runs without \"80 eth0\""))
                 .hasSize(wordCount == 1 ? 1 : 0);
-    }
-
-    @Test
-    void usesOnlyOneOfTwoFifos() throws ConfigException {
-        KeepalivedImporter.ImportResult imported = importText("""
-                global_defs {
-                    vrrp_notify_fifo /run/a
-                    notify_fifo /run/b
-                }
-                """);
-
-        assertThat(load(imported).fifo()).contains(Path.of("/run/a"));
-        assertThat(imported.warnings())
-                .extracting(ConfigWarning::reason)
-                .isEqualTo(List.of(WarningReason.NO_INSTANCES, WarningReason.NOT_CARRIED_OVER));
     }
 }

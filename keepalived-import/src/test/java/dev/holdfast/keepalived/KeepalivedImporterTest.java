@@ -281,7 +281,7 @@ class KeepalivedImporterTest {
                     10.0.0.72/24 scope galaxy preferred_lft 30
                   }
                   virtual_routes {
-                    10.1.0.0/16 via 10.0.0.1 hoplimit 3
+                    # no routes
                   }
                   linkbeat_use_polling
                   notify /x root
@@ -308,10 +308,10 @@ class KeepalivedImporterTest {
                         "19 vrrp_instance VI_1: virtual_ipaddress",
                         "20 vrrp_instance VI_1: virtual_ipaddress",
                         "20 vrrp_instance VI_1: virtual_ipaddress",
-                        "23 vrrp_instance VI_1: virtual_routes",
                         "28 vrrp_instance VI_1: unicast_src_ip",
                         "4 global_defs: notification_email",
                         "14 vrrp_instance VI_1: use_vmac_addr",
+                        "22 vrrp_instance VI_1: virtual_routes",
                         "25 vrrp_instance VI_1: linkbeat_use_polling",
                         "30 virtual_server");
         assertThat(loaded.warnings().get(4).message())
@@ -465,7 +465,7 @@ class KeepalivedImporterTest {
                 .containsExactly(new TrackerReference("a", -20, true), new TrackerReference("b", 5, false));
         assertThat(track.interfaces())
                 .containsExactly(new TrackerReference("eth1", -10, false), new TrackerReference("eth2", 0, false));
-        assertThat(List.of(track.checks(), track.files(), track.processes())).allMatch(List::isEmpty);
+        assertThat(track.checks()).isEmpty();
         assertThat(track.swarm()).contains(TrackConfig.SwarmTracking.AUTO);
         assertThat(vrrp.scripts().getFirst().init()).isEqualTo(ScriptConfig.Init.DOWN);
         assertThat(vrrp.scripts().get(1).command()).isEqualTo(Command.of("/usr/bin/env", "killall", "-0", "haproxy"));
@@ -555,9 +555,9 @@ class KeepalivedImporterTest {
         return Stream.of(
                 arguments("priority", 5, "priority", null, FaultReason.MISSING, "a value"),
                 arguments(
-                        "virtual_routes {default {\n}\n}",
+                        "unicast_peer {10.0.0.2 {\n}\n}",
                         5,
-                        "virtual_routes",
+                        "unicast_peer",
                         "{...}",
                         FaultReason.WRONG_TYPE,
                         "not a block"),

@@ -182,14 +182,14 @@ class DebianPackageTest {
         debian.write(CONFIG, Router.of(Mode.V3_FAST, 200).holdfast(a, """
                 promote-secondaries = true
                 authentication { type = hmac, keys { 1 { credential = "vrrp-key" } } }
-                track { scripts = [who, slow, cgroup, home], processes = [sleeper] }
+                track { scripts = [who, slow, cgroup, home, sleeper] }
                 notify.any = ["/etc/keepalived/notify.sh"]
                 """, """
                 scripts.who { command = ["/usr/bin/sh", "-c", "test $(id -un) = nobody"], user = nobody, interval = 1s }
                 scripts.slow { command = ["/usr/bin/sleep", "900"], user = nobody, interval = 1s, timeout = 1s, weight = -1 }
                 scripts.cgroup { command = ["/usr/bin/sh", "-c", "echo $$ >/sys/fs/cgroup/holdfast-watchdog/cgroup.procs"], interval = 1s }
                 scripts.home { command = ["/usr/bin/test", "-d", "/home/docker/swarm"], interval = 1s }
-                processes.sleeper { process = "sleep" }
+                scripts.sleeper { command = ["/bin/pidof", "sleep"], interval = 1s }
                 """));
 
         systemctl(debian, "start");

@@ -98,7 +98,7 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
                         "Replace this host's configuration with the cluster's, and ignore any keepalived.conf"))
                 .addOption(CommonOptions.flag(
                         "--accept-commands",
-                        "Also copy scripts, hooks, routes and other settings that act with root privileges"
+                        "Also copy scripts, hooks and other settings that act with root privileges"
                                 + " (default: prompt, or omit them if prompting is not possible)"))
                 .addOption(CommonOptions.runDirOption());
     }

@@ -47,8 +47,7 @@ class ReferenceTest {
 
     @Test
     void documentsAllMetrics() throws IOException {
-        assertPage("metrics.md", "metrics", MetricReference.table("holdfast_"));
-        assertPage("metrics.md", "exporter", MetricReference.table("keepalived_"));
+        assertPage("metrics.md", "metrics", MetricReference.table());
     }
 
     @Test
@@ -134,6 +133,7 @@ class ReferenceTest {
                     case CARRIED_OVER -> "supported";
                     case IN_PART -> "partially supported";
                     case LEFT_OUT -> "ignored";
+                    case REJECTED -> "rejected";
                 };
                 namesByHandling.merge(
                         new Handling(outcome, keyword.note()), code(keyword.name()), (a, b) -> a + " " + b);

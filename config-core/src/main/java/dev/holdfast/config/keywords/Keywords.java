@@ -5,12 +5,10 @@ import static dev.holdfast.config.keywords.Keywords.Block.AUTH_HMAC;
 import static dev.holdfast.config.keywords.Keywords.Block.GARP_GROUP;
 import static dev.holdfast.config.keywords.Keywords.Block.GLOBAL_DEFS;
 import static dev.holdfast.config.keywords.Keywords.Block.TOP;
-import static dev.holdfast.config.keywords.Keywords.Block.TRACK_FILE;
 import static dev.holdfast.config.keywords.Keywords.Block.TRACK_GROUP;
 import static dev.holdfast.config.keywords.Keywords.Block.VRRP_INSTANCE;
 import static dev.holdfast.config.keywords.Keywords.Block.VRRP_SCRIPT;
 import static dev.holdfast.config.keywords.Keywords.Block.VRRP_SYNC_GROUP;
-import static dev.holdfast.config.keywords.Keywords.Block.VRRP_TRACK_PROCESS;
 
 import dev.holdfast.config.report.Suggestions;
 import java.util.ArrayList;
@@ -38,8 +36,6 @@ public final class Keywords {
         AUTH_HMAC,
         VRRP_SCRIPT,
         VRRP_SYNC_GROUP,
-        TRACK_FILE,
-        VRRP_TRACK_PROCESS,
         GARP_GROUP,
         TRACK_GROUP;
 
@@ -49,17 +45,19 @@ public final class Keywords {
         }
     }
 
-    /** Whether the importer converts a keyword fully, partly or not at all. */
+    /** What the importer does with a keyword. */
     public enum Outcome {
         CARRIED_OVER,
         IN_PART,
-        LEFT_OUT
+        LEFT_OUT,
+        /** The keyword is an error, because ignoring it would change the failover. Its note names the replacement. */
+        REJECTED
     }
 
     /**
      * One keyword in one block.
      *
-     * @param note the equivalent in Holdfast, or the reason why the keyword is left out
+     * @param note the equivalent or replacement in Holdfast, or the reason why the keyword is left out
      */
     public record Keyword(Block block, String name, Outcome outcome, String note) {}
 
@@ -83,10 +81,19 @@ public final class Keywords {
     private static final String PEERS_ONLY =
             "unicast.peers-only; without this keyword, advertisements from any sender are accepted";
     private static final String HOOKS = "the hook with the same name (any, for notify), including its user";
-    private static final String PRIORITY_CHANGES = "notify-priority-changes; the FIFO uses keepalived's format";
+    private static final String NO_FIFO = "it only affects the notify FIFO, which is not supported";
+    private static final String INSTEAD_OF_FILE = "a vrrp_script that tests the file's content, listed in track_script";
+    private static final String INSTEAD_OF_PROCESS =
+            "a vrrp_script with script \"/bin/pidof NAME\", listed in track_script";
+    private static final String INSTEAD_OF_FIFO =
+            "a notify script, which receives the four fields of each FIFO line as its arguments";
+    private static final String INSTEAD_OF_ROUTES = "a notify script that runs \"ip route replace\" in the MASTER"
+            + " state, and \"ip route del\" in all other states";
+    private static final String INSTEAD_OF_RULES = "a notify script that runs \"ip rule add\" in the MASTER state,"
+            + " and \"ip rule del\" in all other states";
     private static final String NO_BFD =
             "BFD is not supported; for fast failover, VRRPv3 allows advertisement" + " intervals as short as 10 ms";
-    private static final String NO_TABLE_NAMES = "table names are read from /etc/iproute2";
+    private static final String NO_TABLE_NAMES = "Holdfast does not read iproute2's configuration";
     private static final String NO_STATIC =
             "move static addresses, routes and rules to the host's network configuration";
     private static final String SAME_WITHOUT_PREFIX =
@@ -141,8 +148,8 @@ public final class Keywords {
         carried(all, TOP, "an entry in holdfast.vrrp.instances", "vrrp_instance");
         carried(all, TOP, "an entry in holdfast.vrrp.scripts", "vrrp_script");
         carried(all, TOP, "an entry in holdfast.vrrp.groups", "vrrp_sync_group");
-        carried(all, TOP, "an entry in holdfast.vrrp.files", "track_file", "vrrp_track_file");
-        carried(all, TOP, "an entry in holdfast.vrrp.processes", "vrrp_track_process");
+        rejected(all, TOP, INSTEAD_OF_FILE, "track_file", "vrrp_track_file");
+        rejected(all, TOP, INSTEAD_OF_PROCESS, "vrrp_track_process");
         leftOut(all, TOP, NO_BFD, "bfd_instance");
         partlyCarried(all, TOP, "announce settings of the instances on the group's interfaces", "garp_group");
         leftOut(all, TOP, NO_STATIC, "static_ipaddress", "static_routes", "static_rules", "track_group");
@@ -174,21 +181,6 @@ public final class Keywords {
         carried(all, VRRP_SCRIPT, "user", "user");
         carried(all, VRRP_SCRIPT, "init = down", "init_fail");
         group(all);
-        carried(all, TRACK_FILE, "same name", "file", "weight");
-        carried(all, TRACK_FILE, "init-value and overwrite", "init_file");
-        carried(
-                all,
-                VRRP_TRACK_PROCESS,
-                "same name, with hyphens instead of underscores",
-                "process",
-                "param_match",
-                "weight",
-                "quorum",
-                "quorum_max",
-                "delay",
-                "terminate_delay",
-                "fork_delay",
-                "full_command");
         carried(all, GARP_GROUP, "announce.arp-interval, announce.na-interval", "garp_interval", "gna_interval");
         carried(all, GARP_GROUP, "applies to the instances on that interface", "interface");
         partlyCarried(
@@ -205,15 +197,15 @@ public final class Keywords {
         carried(all, VRRP_SYNC_GROUP, "track.scripts, with weight and reverse", "track_script");
         carried(all, VRRP_SYNC_GROUP, "track.interfaces, with weight and reverse", "track_interface");
         carried(all, VRRP_SYNC_GROUP, HOOKS, "notify", "notify_master", "notify_backup", "notify_fault", "notify_stop");
-        carried(all, VRRP_SYNC_GROUP, PRIORITY_CHANGES, "notify_priority_changes");
+        leftOut(all, VRRP_SYNC_GROUP, NO_FIFO, "notify_priority_changes");
         carried(
                 all,
                 VRRP_SYNC_GROUP,
                 "without this keyword, the members ignore scripts that have a weight",
                 "sync_group_tracking_weight",
                 "global_tracking");
-        carried(all, VRRP_SYNC_GROUP, "track.files, with weight and reverse", "track_file");
-        carried(all, VRRP_SYNC_GROUP, "track.processes, with weight and reverse", "track_process");
+        rejected(all, VRRP_SYNC_GROUP, INSTEAD_OF_FILE, "track_file");
+        rejected(all, VRRP_SYNC_GROUP, INSTEAD_OF_PROCESS, "track_process");
         leftOut(all, VRRP_SYNC_GROUP, NO_BFD, "track_bfd");
         leftOut(all, VRRP_SYNC_GROUP, "removing a group runs its stop hook", "notify_deleted");
         leftOut(all, VRRP_SYNC_GROUP, NO_MAIL, "smtp_alert");
@@ -305,17 +297,13 @@ public final class Keywords {
                 "smtp_alert_checker",
                 "no_email_faults",
                 "no_checker_emails");
-        carried(all, GLOBAL_DEFS, "vrrp.notify.fifo", "notify_fifo", "vrrp_notify_fifo");
+        rejected(all, GLOBAL_DEFS, INSTEAD_OF_FIFO, "notify_fifo", "vrrp_notify_fifo");
         leftOut(
                 all,
                 GLOBAL_DEFS,
-                "run the program that reads the FIFO as a separate service",
+                NO_FIFO,
                 "notify_fifo_script",
-                "vrrp_notify_fifo_script");
-        leftOut(
-                all,
-                GLOBAL_DEFS,
-                "the FIFO receives only transitions; read the current states from /run/holdfast/state",
+                "vrrp_notify_fifo_script",
                 "fifo_write_vrrp_states_on_reload");
         leftOut(all, GLOBAL_DEFS, LVS, "lvs_notify_fifo", "lvs_notify_fifo_script");
         leftOut(
@@ -366,7 +354,7 @@ public final class Keywords {
                 "process_monitor_rcv_bufs_force",
                 "vrrp_rx_bufs_policy",
                 "vrrp_rx_bufs_multiplier");
-        carried(all, GLOBAL_DEFS, PRIORITY_CHANGES, "vrrp_notify_priority_changes");
+        leftOut(all, GLOBAL_DEFS, NO_FIFO, "vrrp_notify_priority_changes");
         carried(all, GLOBAL_DEFS, "startup-delay", "vrrp_startup_delay");
         leftOut(all, GLOBAL_DEFS, "startup-delay counts from the agent's start", "vrrp_delay_after_boot");
         leftOut(all, GLOBAL_DEFS, "advertisements for other virtual routers are not logged", "log_unknown_vrids");
@@ -467,11 +455,11 @@ public final class Keywords {
                 VRRP_INSTANCE,
                 "notify.rival-gone; it runs once, when the other MASTER has stepped down",
                 "notify_master_rx_lower_pri");
-        carried(all, VRRP_INSTANCE, PRIORITY_CHANGES, "notify_priority_changes");
+        leftOut(all, VRRP_INSTANCE, NO_FIFO, "notify_priority_changes");
         leftOut(all, VRRP_INSTANCE, NO_MAIL, "smtp_alert");
         carried(all, VRRP_INSTANCE, "authentication with type = hmac", "auth_hmac");
-        carried(all, VRRP_INSTANCE, "track.files, with weight and reverse", "track_file");
-        carried(all, VRRP_INSTANCE, "track.processes, with weight and reverse", "track_process");
+        rejected(all, VRRP_INSTANCE, INSTEAD_OF_FILE, "track_file");
+        rejected(all, VRRP_INSTANCE, INSTEAD_OF_PROCESS, "track_process");
         leftOut(all, VRRP_INSTANCE, NO_BFD, "track_bfd");
         leftOut(
                 all,
@@ -514,19 +502,8 @@ public final class Keywords {
                 "no_virtual_ipaddress");
         carried(all, VRRP_INSTANCE, "promote-secondaries", "promote_secondaries");
         leftOut(all, VRRP_INSTANCE, INTERFACES, "linkbeat_use_polling");
-        partlyCarried(
-                all,
-                VRRP_INSTANCE,
-                "routes, with via, nexthop, or, dev, src, table, metric, scope, onlink, mtu, advmss and the route"
-                        + " types; a route with vrf, tos or encap is ignored; tuning options are dropped with a"
-                        + " warning",
-                "virtual_routes");
-        partlyCarried(
-                all,
-                VRRP_INSTANCE,
-                "rules, with from, to, table, fwmark, iif, oif and priority; goto, ports, uidrange, l3mdev and tos"
-                        + " are not supported",
-                "virtual_rules");
+        rejected(all, VRRP_INSTANCE, INSTEAD_OF_ROUTES, "virtual_routes");
+        rejected(all, VRRP_INSTANCE, INSTEAD_OF_RULES, "virtual_rules");
         leftOut(
                 all,
                 VRRP_INSTANCE,
@@ -569,6 +546,10 @@ public final class Keywords {
         add(all, block, Outcome.LEFT_OUT, note, names);
     }
 
+    private static void rejected(List<Keyword> all, Block block, String replacement, String... names) {
+        add(all, block, Outcome.REJECTED, replacement, names);
+    }
+
     private static void add(List<Keyword> all, Block block, Outcome outcome, String note, String... names) {
         for (String name : names) {
             all.add(new Keyword(block, name, outcome, note));
@@ -591,9 +572,6 @@ public final class Keywords {
 
     /** Returns the block that a keyword opens, if its inner keywords are in the table. */
     public static Optional<Block> blockOf(String keyword) {
-        if (keyword.equals("vrrp_track_file")) {
-            return Optional.of(TRACK_FILE);
-        }
         return Stream.of(Block.values())
                 .filter(block -> block != TOP && block.title().equals(keyword))
                 .findFirst();

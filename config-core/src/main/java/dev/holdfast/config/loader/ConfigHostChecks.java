@@ -7,7 +7,6 @@ import dev.holdfast.config.NotifyConfig;
 import dev.holdfast.config.NotifyConfig.Hook;
 import dev.holdfast.config.TrackConfig;
 import dev.holdfast.config.TrackConfig.TrackerReference;
-import dev.holdfast.config.TrackerConfig;
 import dev.holdfast.config.TrackerConfig.ScriptConfig;
 import dev.holdfast.config.VrrpConfig;
 import dev.holdfast.config.VrrpConfig.GroupConfig;
@@ -22,7 +21,6 @@ import dev.holdfast.config.user.User;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.Transport;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
-import dev.holdfast.vrrp.engine.spec.VirtualRoute;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -90,8 +88,7 @@ public final class ConfigHostChecks {
             checkTrackedInterfaces(key, group.track());
             checkHooks(key, group.hooks());
         }
-        vrrp.scripts().forEach(this::checkScript);
-        vrrp.trackers().forEach(tracker -> checkTracker(tracker, vrrp));
+        vrrp.scripts().forEach(script -> checkScript(script, vrrp));
         checkAlerts(config.alerts());
         checkFenceCheck(config.swarm().heal().fenceCheck());
         Optional<InetAddress> advertise = config.swarm().advertiseAddress();
@@ -123,11 +120,6 @@ public final class ConfigHostChecks {
         checkNotBridgeOrBondPort(key + ".interface", spec.interfaceName());
         checkAddressDevices(key + ".addresses", spec.addresses());
         checkAddressDevices(key + ".excluded-addresses", spec.excludedAddresses());
-        List<VirtualRoute> routes = spec.routing().routes();
-        for (int i = 0; i < routes.size(); i++) {
-            String itemKey = key + ".routes[" + i + "]";
-            routes.get(i).devices().distinct().forEach(device -> checkInterfaceExists(itemKey, device));
-        }
         String sourceKey =
                 key + (spec.transport() instanceof Transport.Unicast ? ".unicast.source" : ".multicast.source");
         spec.transport().source().ifPresent(source -> checkAddressExists(sourceKey, source.toInetAddress()));
@@ -196,27 +188,14 @@ public final class ConfigHostChecks {
         }
     }
 
-    /** Warns if a tracker interferes with Holdfast. Unused trackers never run, so they are skipped. */
-    private void checkTracker(TrackerConfig tracker, VrrpConfig vrrp) {
-        if (!vrrp.isTracked(tracker)) {
-            return;
-        }
-        String name = HoconSection.quoteKey(tracker.name());
-        if (tracker instanceof ScriptConfig script) {
-            checkScriptContents("holdfast.vrrp.scripts." + name + ".command", script.command(), ScriptRole.CHECK);
-        } else if (tracker instanceof TrackerConfig.ProcessConfig process
-                && process.process().getFirst().matches("(.*/)?keepalived")) {
-            warn(
-                    WarningReason.SCRIPT_USES_KEEPALIVED,
-                    "holdfast.vrrp.processes." + name,
-                    "checks for keepalived, which no longer runs; remove this tracker");
-        }
-    }
-
-    private void checkScript(ScriptConfig script) {
+    private void checkScript(ScriptConfig script, VrrpConfig vrrp) {
         String key = "holdfast.vrrp.scripts." + HoconSection.quoteKey(script.name());
         checkExecutable(key + ".command", script.command());
         checkUserAndPermissions(key, script.command(), script.user(), script.writers());
+        // A script that nothing tracks never runs, so its contents cannot interfere with Holdfast.
+        if (vrrp.isTracked(script)) {
+            checkScriptContents(key + ".command", script.command(), ScriptRole.CHECK);
+        }
     }
 
     private void checkInterfaceExists(String key, String name) {

@@ -47,9 +47,7 @@ final class GroupReader {
             NameRules.checkName(report, section.path(), named.name());
             List<String> members = readMembers(named.name(), section);
             TrackConfig track = trackReader.apply(section.section("track"));
-            NotifyConfig notify = hookReader
-                    .apply(section.section("notify"))
-                    .withPriorityChanges(section.read("notify-priority-changes", ValueType.BOOLEAN));
+            NotifyConfig notify = hookReader.apply(section.section("notify"));
             section.rejectUnknownKeys();
             groups.add(new GroupConfig(named.name(), members, track, notify));
         }

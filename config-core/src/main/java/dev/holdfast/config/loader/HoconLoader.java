@@ -263,9 +263,8 @@ public final class HoconLoader {
                 "allowed-hosts",
                 "a DNS name without a port, such as swarm.example.com",
                 SocketAddresses::validateDnsName));
-        boolean keepalivedMetrics = http.read("keepalived-metrics", ValueType.BOOLEAN);
         http.rejectUnknownKeys();
-        return new HttpConfig(listen, allowedHosts, keepalivedMetrics);
+        return new HttpConfig(listen, allowedHosts);
     }
 
     /** Returns the cluster-wide settings for which the file has a value of its own. */

@@ -12,7 +12,6 @@ import dev.holdfast.config.report.ConfigFault;
 import dev.holdfast.config.report.ConfigFault.FaultReason;
 import dev.holdfast.config.report.Suggestions;
 import dev.holdfast.config.script.Command;
-import dev.holdfast.config.text.ShellWords;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -234,15 +233,6 @@ final class HoconSection {
     /** Reads a command; empty if it is missing or invalid. */
     Optional<Command> readCommand(String key) {
         return consume(key).flatMap(value -> CommandReader.read(report, path(key), value, CommandReader.ACCEPTED));
-    }
-
-    /** Reads a list of words, or one string that is split by shell quoting rules. */
-    List<String> readWords(String key, String accepted) {
-        if (userValues.get(key) instanceof ConfigList) {
-            return ListItem.values(readList(key, accepted, HoconSection::requireNonBlank));
-        }
-        return readOptional(key, accepted, text -> ShellWords.split(requireNonBlank(text)))
-                .orElse(List.of());
     }
 
     /** Reports every key that was not read. Its value is not shown, because it may be a password under a mistyped key. */

@@ -48,7 +48,6 @@ final class HookReader {
                 readHooks(section, "fault", user, timeout),
                 readHooks(section, "stop", user, timeout),
                 section.read("wait", ValueType.duration(Duration.ZERO, MAX_WAIT)),
-                /* priorityChanges= */ false,
                 allowsRivalGone ? readHooks(section, "rival-gone", user, timeout) : List.of());
         section.rejectUnknownKeys();
         return hooks;

@@ -18,7 +18,6 @@ import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.net.IpFamily;
 import dev.holdfast.vrrp.wire.VrrpVersion;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -107,16 +106,11 @@ final class InstanceReader {
                 new GroupReader(report, instances).read(vrrp, trackerReader::readTrack, hookReader::readForGroup);
         Duration startupDelay = vrrp.read("startup-delay", ValueType.duration(Duration.ZERO, MAX_STARTUP_DELAY));
         trackerReader.warnAboutUnused(vrrp);
-        HoconSection notify = vrrp.section("notify");
-        Optional<Path> fifo =
-                notify.readOptional("fifo", "the absolute path of a FIFO", TrackerReader::parseAbsolutePath);
-        notify.rejectUnknownKeys();
         return new VrrpConfig(
                 instances,
                 trackerReader.definitions(),
                 groups,
                 startupDelay,
-                fifo,
                 realTime,
                 priorityReader.nodes(),
                 vrrp.read("scripts-may-force", ValueType.BOOLEAN),
@@ -162,9 +156,7 @@ final class InstanceReader {
 
         TrackConfig track = trackerReader.readTrack(section.section("track"));
         priorityReader.checkFailover(section, track, spec.preempt());
-        NotifyConfig hooks = hookReader
-                .read(section.section("notify"))
-                .withPriorityChanges(section.read("notify-priority-changes", ValueType.BOOLEAN));
+        NotifyConfig hooks = hookReader.read(section.section("notify"));
         section.rejectUnknownKeys();
 
         List<RouterUser> routerUsers = routers.computeIfAbsent(
@@ -232,7 +224,6 @@ final class InstanceReader {
         Duration automaticLifetime =
                 InstanceSpec.automaticVipLifetime(spec.version(), spec.priority(), spec.advertisementInterval());
         builder.vipLifetime(readVipLifetime(section, automaticLifetime))
-                .routing(RoutingReader.read(section))
                 .promoteSecondaries(section.read("promote-secondaries", ValueType.BOOLEAN))
                 .followsInterface(section.read("track-interface", ValueType.BOOLEAN));
     }

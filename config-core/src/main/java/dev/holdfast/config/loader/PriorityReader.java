@@ -74,9 +74,7 @@ final class PriorityReader {
         if (ranked.size() < 2) {
             return;
         }
-        // Skip file trackers: their effect depends on the number in the file.
         List<Integer> weights = Stream.of(TrackerKind.values())
-                .filter(kind -> kind != TrackerKind.FILE)
                 .flatMap(kind -> track.of(kind).stream())
                 .map(TrackerReference::weight)
                 .toList();

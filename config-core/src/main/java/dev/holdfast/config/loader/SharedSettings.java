@@ -34,21 +34,18 @@ public final class SharedSettings {
     private static final List<String> HOST_SPECIFIC_INSTANCE_KEYS =
             List.of("priority", "initial-state", "unicast.source", "multicast.source");
 
-    /** The keys that make the agent run a program, write a file or post anywhere, or that relax such checks. */
+    /** The keys that make the agent run a program or post anywhere, or that relax such checks. */
     private static final List<String> PRIVILEGED_KEYS = List.of(
             "alerts.command",
             ALERT_URL,
             "swarm.heal.fence-check",
             "swarm.heal.restart-docker",
             "vrrp.scripts",
-            "vrrp.files",
-            "vrrp.notify",
             "vrrp.script-writers",
             "vrrp.scripts-may-force");
 
     /** The privileged keys inside each instance and sync group, including references to privileged trackers. */
-    private static final List<String> PRIVILEGED_INSTANCE_KEYS =
-            List.of("notify", "track.scripts", "track.files", "routes", "rules");
+    private static final List<String> PRIVILEGED_INSTANCE_KEYS = List.of("notify", "track.scripts");
 
     private final Config settings;
 

@@ -5,9 +5,6 @@ import dev.holdfast.config.TrackConfig.SwarmTracking;
 import dev.holdfast.config.TrackConfig.TrackerReference;
 import dev.holdfast.config.TrackerConfig;
 import dev.holdfast.config.TrackerConfig.CheckConfig;
-import dev.holdfast.config.TrackerConfig.FileConfig;
-import dev.holdfast.config.TrackerConfig.ProcessConfig;
-import dev.holdfast.config.TrackerConfig.ProcessConfig.ParamMatch;
 import dev.holdfast.config.TrackerConfig.ScriptConfig;
 import dev.holdfast.config.TrackerKind;
 import dev.holdfast.config.loader.HoconSection.ListItem;
@@ -18,7 +15,6 @@ import dev.holdfast.config.script.Command;
 import dev.holdfast.config.script.UnsafeScriptPath.ScriptWritePolicy;
 import java.net.InetSocketAddress;
 import java.net.URI;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -38,11 +34,11 @@ import java.util.stream.Stream;
  */
 final class TrackerReader {
     private static final ValueType<Duration> PERIOD = ValueType.duration(Duration.ofMillis(10), Duration.ofDays(1));
-    private static final ValueType<Duration> DELAY = ValueType.duration(Duration.ZERO, Duration.ofHours(1));
     private static final ValueType<Integer> RESULT_COUNT = ValueType.integer(1, 1000);
-    private static final ValueType<Integer> PROCESS_COUNT = ValueType.integer(0, 65_535);
 
-    private static final Duration FILE_POLL_INTERVAL = Duration.ofMillis(250);
+    /** The range that keepalived accepts. */
+    private static final ValueType<Integer> WEIGHT = ValueType.integer(-253, 253);
+
     private static final int MIN_HTTP_STATUS = 100;
     private static final int MAX_HTTP_STATUS = 599;
 
@@ -59,9 +55,6 @@ final class TrackerReader {
     private static final String ACCEPTED_DNS = "a name to look up: NAME, NAME@SERVER or NAME@SERVER:PORT";
     private static final int MAX_DNS_NAME = 253;
     private static final String ACCEPTED_STATUS = "a status 100..599, or a range such as 200..399";
-    private static final String ACCEPTED_PATH = "the absolute path of a file";
-    private static final String ACCEPTED_PROCESS =
-            "a process name, optionally with arguments, as one string or a list of words";
 
     private final ConfigReport report;
     private final boolean swarmEnabled;
@@ -69,27 +62,17 @@ final class TrackerReader {
     private final List<TrackerConfig> trackers = new ArrayList<>();
     private final Set<TrackerConfig> usedTrackers = new HashSet<>();
 
-    /** Reads everything under {@code scripts}, {@code checks}, {@code files} and {@code processes}, in this order. */
+    /** Reads everything under {@code scripts} and {@code checks}. */
     TrackerReader(HoconSection vrrp, ScriptWritePolicy writers, boolean swarmEnabled, ConfigReport report) {
         this.swarmEnabled = swarmEnabled;
         this.report = report;
         this.writers = writers;
         readAll(vrrp, TrackerKind.SCRIPT, this::readScript);
         readAll(vrrp, TrackerKind.CHECK, this::readCheck);
-        readAll(vrrp, TrackerKind.FILE, this::readFile);
-        readAll(vrrp, TrackerKind.PROCESS, this::readProcess);
     }
 
     List<TrackerConfig> definitions() {
         return trackers;
-    }
-
-    /** Returns the largest weight for a kind of tracker. The limits are those of keepalived. */
-    private static int maxWeight(TrackerKind kind) {
-        return switch (kind) {
-            case SCRIPT, INTERFACE, CHECK, SWARM -> 253;
-            case FILE, PROCESS -> 254;
-        };
     }
 
     private void readAll(HoconSection vrrp, TrackerKind kind, BiFunction<String, HoconSection, TrackerConfig> read) {
@@ -99,11 +82,6 @@ final class TrackerReader {
             trackers.add(read.apply(named.name(), section));
             section.rejectUnknownKeys();
         }
-    }
-
-    private static int readWeight(HoconSection section, TrackerKind kind) {
-        int max = maxWeight(kind);
-        return section.read("weight", ValueType.integer(-max, max));
     }
 
     private ScriptConfig readScript(String name, HoconSection section) {
@@ -118,7 +96,7 @@ final class TrackerReader {
                 section.readOptional("timeout", PERIOD).orElse(interval),
                 section.read("rise", RESULT_COUNT),
                 section.read("fall", RESULT_COUNT),
-                readWeight(section, TrackerKind.SCRIPT),
+                section.read("weight", WEIGHT),
                 section.read("reverse", ValueType.BOOLEAN),
                 section.read("init", ValueType.oneOf(ScriptConfig.Init.class)),
                 section.readOptional("user", NameRules.USER),
@@ -135,7 +113,7 @@ final class TrackerReader {
                 section.readOptional("timeout", PERIOD).orElse(interval),
                 section.read("rise", RESULT_COUNT),
                 section.read("fall", RESULT_COUNT),
-                readWeight(section, TrackerKind.CHECK),
+                section.read("weight", WEIGHT),
                 section.read("reverse", ValueType.BOOLEAN));
     }
 
@@ -213,81 +191,14 @@ final class TrackerReader {
         return new StatusRange(lowest, highest);
     }
 
-    private FileConfig readFile(String name, HoconSection section) {
-        Path path = section.readRequired("file", ACCEPTED_PATH, TrackerReader::parseAbsolutePath)
-                .orElse(Path.of("/"));
-        Optional<Integer> initValue =
-                section.readOptional("init-value", ValueType.integer(Integer.MIN_VALUE, Integer.MAX_VALUE));
-        boolean overwrite = section.read("overwrite", ValueType.BOOLEAN);
-        if (overwrite && !section.has("init-value")) {
-            report.addFault(FaultReason.CONFLICT, section.path("overwrite"), "true", "true only with an init-value");
-        }
-        return new FileConfig(
-                name,
-                path,
-                FILE_POLL_INTERVAL,
-                initValue,
-                overwrite,
-                readWeight(section, TrackerKind.FILE),
-                section.read("reverse", ValueType.BOOLEAN));
-    }
-
-    static Path parseAbsolutePath(String text) {
-        Path path = Path.of(text);
-        if (!path.isAbsolute() || path.getFileName() == null || text.endsWith("/")) {
-            throw new IllegalArgumentException(ACCEPTED_PATH);
-        }
-        return path.normalize();
-    }
-
-    private ProcessConfig readProcess(String name, HoconSection section) {
-        section.requirePresent("process", ACCEPTED_PROCESS);
-        List<String> words = section.readWords("process", ACCEPTED_PROCESS);
-        if (words.isEmpty()) {
-            if (section.isEmptyList("process")) {
-                report.addFault(FaultReason.MALFORMED, section.path("process"), ACCEPTED_PROCESS);
-            }
-            // The fault is already reported. The placeholder lets us check the other keys.
-            words = List.of("none");
-        }
-        boolean fullCommand = section.readOptional("full-command", ValueType.BOOLEAN)
-                .orElse(words.getFirst().startsWith("/"));
-        ParamMatch match = section.readOptional("param-match", ValueType.oneOf(ParamMatch.class))
-                .orElse(words.size() > 1 ? ParamMatch.EXACT : ParamMatch.ANY);
-        Optional<Integer> quorumMax = section.readOptional("quorum-max", PROCESS_COUNT);
-        int quorum = section.readOptional("quorum", PROCESS_COUNT).orElse(Math.min(1, quorumMax.orElse(1)));
-        if (quorumMax.isPresent() && quorumMax.get() < quorum) {
-            report.addFault(
-                    FaultReason.CONFLICT,
-                    section.path("quorum-max"),
-                    quorumMax.get().toString(),
-                    "not less than quorum, which is " + quorum);
-        }
-        Duration delay = section.read("delay", DELAY);
-        return new ProcessConfig(
-                name,
-                words,
-                fullCommand,
-                match,
-                quorum,
-                quorumMax,
-                section.read("interval", PERIOD),
-                section.readOptional("fork-delay", DELAY).orElse(delay),
-                section.readOptional("terminate-delay", DELAY).orElse(delay),
-                readWeight(section, TrackerKind.PROCESS),
-                section.read("reverse", ValueType.BOOLEAN));
-    }
-
     /** Reads the {@code track} section of an instance or a group. */
     TrackConfig readTrack(HoconSection section) {
         List<TrackerReference> scripts = readReferences(section, TrackerKind.SCRIPT);
         List<TrackerReference> checks = readReferences(section, TrackerKind.CHECK);
-        List<TrackerReference> files = readReferences(section, TrackerKind.FILE);
-        List<TrackerReference> processes = readReferences(section, TrackerKind.PROCESS);
         List<TrackerReference> interfaces = readInterfaces(section);
         Optional<SwarmTracking> swarm = section.read("swarm", "auto, on or off", this::parseSwarmTracking);
         section.rejectUnknownKeys();
-        return new TrackConfig(scripts, interfaces, checks, files, processes, swarm);
+        return new TrackConfig(scripts, interfaces, checks, swarm);
     }
 
     private Optional<SwarmTracking> parseSwarmTracking(String text) {
@@ -364,14 +275,13 @@ final class TrackerReader {
 
     /** Reads a track list, in which each item is a name or an object with name, weight and reverse. */
     private static List<ListItem<Entry>> readEntries(HoconSection track, TrackerKind kind) {
-        int max = maxWeight(kind);
         return track.readList(
                 kind.key(),
-                "a list of names or of { name = NAME, weight = -" + max + ".." + max + ", reverse = true or false }",
+                "a list of names or of { name = NAME, weight = -253..253, reverse = true or false }",
                 text -> new Entry(HoconSection.requireNonBlank(text), Optional.empty(), Optional.empty()),
                 item -> {
                     Optional<String> name = item.readRequired("name", "a name", HoconSection::requireNonBlank);
-                    Optional<Integer> weight = item.readOptional("weight", ValueType.integer(-max, max));
+                    Optional<Integer> weight = item.readOptional("weight", WEIGHT);
                     Optional<Boolean> reverse = item.readOptional("reverse", ValueType.BOOLEAN);
                     item.rejectUnknownKeys();
                     return name.map(validName -> new Entry(validName, weight, reverse));

@@ -49,6 +49,8 @@ public record ConfigFault(
         SYNTAX("has a syntax error"),
         /** The key does not exist, usually because of a typo. */
         UNKNOWN_KEY("is not a known key"),
+        /** A keepalived.conf uses a feature that Holdfast does not have, and ignoring it would change the failover. */
+        UNSUPPORTED("is not supported"),
         /** A required key is missing. */
         MISSING("is missing"),
         /** The value has the wrong type, such as a list instead of a number. */

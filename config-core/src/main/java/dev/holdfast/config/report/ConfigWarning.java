@@ -57,7 +57,7 @@ public record ConfigWarning(WarningReason reason, Position position, Optional<St
         UNUSED_SCRIPT,
         /** The members of a sync group have different priorities. */
         GROUP_PRIORITIES,
-        /** A check, file or process that no instance tracks is never evaluated. */
+        /** A check that no instance tracks is never evaluated. */
         UNUSED_TRACKER,
         /** A line or an option of a keepalived.conf is dropped, for example because it is unknown or misplaced. */
         NOT_CARRIED_OVER,

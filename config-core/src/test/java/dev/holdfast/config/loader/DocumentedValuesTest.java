@@ -56,7 +56,7 @@ class DocumentedValuesTest {
     private static final String BASE_CONFIG = """
             holdfast.vrrp.instances.x { interface = eth0, virtual-router-id = 1, addresses = ["10.0.0.70/24"] }
             holdfast.vrrp.checks.x.http = "http://localhost/"
-            holdfast.vrrp { scripts.x.command = /bin/true, files.x.file = /x, processes.x.process = x, groups.x.members = [x] }
+            holdfast.vrrp { scripts.x.command = /bin/true, groups.x.members = [x] }
             """;
 
     /** One documented key; {@code text} is the rest of its table row. */
@@ -188,7 +188,7 @@ class DocumentedValuesTest {
                 }
             }
         }
-        assertThat(checkedCount).isGreaterThan(200);
+        assertThat(checkedCount).isGreaterThan(170);
         assertThat(errors).isEmpty();
     }
 

@@ -17,26 +17,13 @@ final class ExpectedConfig {
 
     /** Returns a {@code track} section that has only scripts and interfaces. */
     static TrackConfig track(List<TrackerReference> scripts, List<TrackerReference> interfaces) {
-        return new TrackConfig(
-                scripts,
-                interfaces,
-                /* checks= */ List.of(),
-                /* files= */ List.of(),
-                /* processes= */ List.of(),
-                /* swarm= */ Optional.empty());
+        return new TrackConfig(scripts, interfaces, /* checks= */ List.of(), /* swarm= */ Optional.empty());
     }
 
     /** Returns a {@code notify} section with the given hooks and default options. */
     static NotifyConfig hooks(List<Hook> any, List<Hook> master, List<Hook> backup, List<Hook> fault, List<Hook> stop) {
         return new NotifyConfig(
-                any,
-                master,
-                backup,
-                fault,
-                stop,
-                NotifyConfig.EMPTY.maxWait(),
-                /* priorityChanges= */ false,
-                /* rivalGone= */ List.of());
+                any, master, backup, fault, stop, NotifyConfig.EMPTY.maxWait(), /* rivalGone= */ List.of());
     }
 
     /** Returns a hook with default options. */

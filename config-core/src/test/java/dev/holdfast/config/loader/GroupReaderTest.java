@@ -45,7 +45,6 @@ class GroupReaderTest {
                             members = [VI_2, VI_1]
                             track { scripts = [disk], interfaces = [{ name = eth6, weight = 5 }] }
                             notify { master = ["/bin/m"] }
-                            notify-priority-changes = true
                           }
                         }
                         """).config().vrrp();
@@ -59,7 +58,6 @@ class GroupReaderTest {
         assertThat(effective.get(0).track().interfaces())
                 .containsExactly(new TrackerReference("eth5", 0, false), new TrackerReference("eth6", 5, false));
         assertThat(effective.get(1).track().scripts()).containsExactly(new TrackerReference("disk", 0, false));
-        assertThat(effective.get(1).hooks().priorityChanges()).isTrue();
         assertThat(effective.get(2)).isEqualTo(vrrp.instances().get(2));
         assertThat(vrrp.instances().get(1).track()).isEqualTo(ExpectedConfig.NO_TRACKERS);
     }

@@ -183,7 +183,6 @@ class HoconLoaderTest {
 
         assertThat(vrrp.groups()).isEmpty();
         assertThat(vrrp.startupDelay()).isZero();
-        assertThat(vrrp.fifo()).isEmpty();
         assertThat(vrrp.realTime()).isFalse();
         assertThat(vrrp.nodes()).isEmpty();
         assertThat(vrrp.scriptsMayForce()).isFalse();
@@ -236,8 +235,7 @@ class HoconLoaderTest {
         assertThat(config.log()).isEqualTo(LogFormat.TEXT);
         assertThat(config.http())
                 .returns(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 9652), HttpConfig::listen)
-                .returns(List.of(), HttpConfig::allowedHosts)
-                .returns(false, HttpConfig::keepalivedMetrics);
+                .returns(List.of(), HttpConfig::allowedHosts);
         assertThat(config.peers())
                 .returns(
                         new InetSocketAddress(InetAddress.ofLiteral("0.0.0.0"), PeersConfig.DEFAULT_PORT),

@@ -55,7 +55,6 @@ class HookReaderTest {
                         new Hook(Command.of("/bin/d"), Optional.of("root"), Optional.empty(), ScriptWritePolicy.ROOT));
         assertThat(hooks.all()).hasSize(3);
         assertThat(hooks.maxWait()).hasSeconds(10);
-        assertThat(hooks.priorityChanges()).isFalse();
     }
 
     @ParameterizedTest

@@ -31,8 +31,6 @@ class ReferenceConfTest {
               instances.x { interface = eth0, virtual-router-id = 1, addresses = [{ address = "10.0.0.70/24" }] }
               scripts.x.command = /bin/true
               checks.x.http = "http://localhost/"
-              files.x.file = /x
-              processes.x.process = x
             }
             """;
 
@@ -107,9 +105,7 @@ class ReferenceConfTest {
         "holdfast-templates.instance, holdfast.vrrp.instances.x",
         "holdfast-templates.interface, holdfast.vrrp.interfaces.x",
         "holdfast-templates.script, holdfast.vrrp.scripts.x",
-        "holdfast-templates.check, holdfast.vrrp.checks.x",
-        "holdfast-templates.file, holdfast.vrrp.files.x",
-        "holdfast-templates.process, holdfast.vrrp.processes.x"
+        "holdfast-templates.check, holdfast.vrrp.checks.x"
     })
     void containsOnlySettingsThatAreValidInUsersFile(String referencePath, String userPath) {
         String defaults = ConfigFactory.parseResources("reference.conf")

@@ -32,11 +32,7 @@ class SharedSettingsTest {
                 INSTANCE + ".notify.master = [/evil]",
                 "vrrp.groups.G { members = [A.1], notify.any = [/evil] }",
                 "vrrp.scripts.s.command = /evil, " + INSTANCE + ".track.scripts = [s]",
-                "vrrp.files.f { file = /evil, init-value = 1 }, " + INSTANCE + ".track.files = [f]",
-                "vrrp.notify.fifo = /evil",
                 "alerts.url = \"http://evil/\"",
-                INSTANCE + ".routes = [/evil]",
-                INSTANCE + ".rules = [/evil]"
             })
     void listsAndRemovesPrivilegedSettings(String keys) throws ConfigException {
         SharedSettings settings = parseReceived(keys);

@@ -7,9 +7,6 @@ import dev.holdfast.config.TrackConfig;
 import dev.holdfast.config.TrackConfig.TrackerReference;
 import dev.holdfast.config.TrackerConfig;
 import dev.holdfast.config.TrackerConfig.CheckConfig;
-import dev.holdfast.config.TrackerConfig.FileConfig;
-import dev.holdfast.config.TrackerConfig.ProcessConfig;
-import dev.holdfast.config.TrackerConfig.ProcessConfig.ParamMatch;
 import dev.holdfast.config.TrackerConfig.ScriptConfig;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.config.report.ConfigFault;
@@ -20,9 +17,7 @@ import dev.holdfast.config.script.Command;
 import dev.holdfast.config.script.UnsafeScriptPath;
 import java.net.InetSocketAddress;
 import java.net.URI;
-import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -87,34 +82,6 @@ class TrackerReaderTest {
     }
 
     @Test
-    void appliesDefaultsToFile() throws ConfigException {
-        assertThat((FileConfig) loadTracker("files.load { file = /run/load }"))
-                .returns("load", FileConfig::name)
-                .returns(Path.of("/run/load"), FileConfig::file)
-                .returns(Duration.ofMillis(250), FileConfig::interval)
-                .returns(Optional.empty(), FileConfig::initValue)
-                .returns(false, FileConfig::overwrite)
-                .returns(1, FileConfig::weight)
-                .returns(false, FileConfig::reverse);
-    }
-
-    @Test
-    void appliesDefaultsToProcess() throws ConfigException {
-        assertThat((ProcessConfig) loadTracker("processes.lb { process = haproxy }"))
-                .returns("lb", ProcessConfig::name)
-                .returns(List.of("haproxy"), ProcessConfig::process)
-                .returns(false, ProcessConfig::fullCommand)
-                .returns(ParamMatch.ANY, ProcessConfig::paramMatch)
-                .returns(1, ProcessConfig::quorum)
-                .returns(Optional.empty(), ProcessConfig::quorumMax)
-                .returns(SECOND, ProcessConfig::interval)
-                .returns(Duration.ZERO, ProcessConfig::forkDelay)
-                .returns(Duration.ZERO, ProcessConfig::terminateDelay)
-                .returns(0, ProcessConfig::weight)
-                .returns(false, ProcessConfig::reverse);
-    }
-
-    @Test
     void readsAllKeysOfCheck() throws ConfigException {
         CheckConfig check = (CheckConfig)
                 loadTracker("checks.c { http = \"http://[::1]:80/\", expect-status = 204..206, tls-verify = false,"
@@ -130,40 +97,6 @@ class TrackerReaderTest {
                 .returns(4, CheckConfig::fall)
                 .returns(-20, CheckConfig::weight)
                 .returns(true, CheckConfig::reverse);
-    }
-
-    @Test
-    void readsAllKeysOfFile() throws ConfigException {
-        String text = "files.f { file = /run/f, init-value = -3, overwrite = true, weight = 254, reverse = true }";
-
-        assertThat((FileConfig) loadTracker(text))
-                .returns("f", FileConfig::name)
-                .returns(Path.of("/run/f"), FileConfig::file)
-                .returns(Duration.ofMillis(250), FileConfig::interval)
-                .returns(Optional.of(-3), FileConfig::initValue)
-                .returns(true, FileConfig::overwrite)
-                .returns(254, FileConfig::weight)
-                .returns(true, FileConfig::reverse);
-    }
-
-    @Test
-    void readsAllKeysOfProcess() throws ConfigException {
-        String text = "processes.p { process = \"/usr/sbin/haproxy -f '/etc/my file'\", quorum = 2, quorum-max = 3,"
-                + " param-match = initial, interval = 500ms, delay = 2s, terminate-delay = 4s, weight = -254,"
-                + " reverse = true }";
-
-        assertThat((ProcessConfig) loadTracker(text))
-                .returns("p", ProcessConfig::name)
-                .returns(List.of("/usr/sbin/haproxy", "-f", "/etc/my file"), ProcessConfig::process)
-                .returns(true, ProcessConfig::fullCommand)
-                .returns(ParamMatch.INITIAL, ProcessConfig::paramMatch)
-                .returns(2, ProcessConfig::quorum)
-                .returns(Optional.of(3), ProcessConfig::quorumMax)
-                .returns(Duration.ofMillis(500), ProcessConfig::interval)
-                .returns(Duration.ofSeconds(2), ProcessConfig::forkDelay)
-                .returns(Duration.ofSeconds(4), ProcessConfig::terminateDelay)
-                .returns(-254, ProcessConfig::weight)
-                .returns(true, ProcessConfig::reverse);
     }
 
     @Test
@@ -216,26 +149,8 @@ class TrackerReaderTest {
             checks.c { tcp = "h:1", fall = 1001 }                              | checks.c.fall          | OUT_OF_RANGE
             checks.c { tcp = "h:1", weight = 254 }                             | checks.c.weight        | OUT_OF_RANGE
             checks.c { tcp = "h:1", user = nobody }                            | checks.c.user          | UNKNOWN_KEY
-            files.f { }                                                        | files.f.file           | MISSING
-            files.f { file = relative }                                        | files.f.file           | MALFORMED
-            files.f { file = /run/ }                                           | files.f.file           | MALFORMED
-            files.f { file = /f, weight = 255 }                                | files.f.weight         | OUT_OF_RANGE
-            files.f { file = /f, init-value = 2147483648 }                     | files.f.init-value     | OUT_OF_RANGE
-            files.f { file = /f, overwrite = true }                            | files.f.overwrite      | CONFLICT
-            processes.p { }                                                    | processes.p.process    | MISSING
-            processes.p { process = "" }                                       | processes.p.process    | MALFORMED
-            processes.p { process = [] }                                       | processes.p.process    | MALFORMED
-            processes.p { process = a, quorum = 65536 }                        | processes.p.quorum     | OUT_OF_RANGE
-            processes.p { process = a, quorum = 3, quorum-max = 2 }            | processes.p.quorum-max | CONFLICT
-            processes.p { process = a, delay = 2h }                            | processes.p.delay      | OUT_OF_RANGE
-            processes.p { process = a, fork-delay = -1s }                      | processes.p.fork-delay | MALFORMED
-            processes.p { process = a, param-match = some }                    | processes.p.param-match | OUT_OF_RANGE
-            processes.p { process = a, weight = -255 }                         | processes.p.weight     | OUT_OF_RANGE
             scripts.s { command = /bin/true, init = maybe }                    | scripts.s.init         | OUT_OF_RANGE
             scripts.s { command = /bin/true, reverse = 3 }                     | scripts.s.reverse      | MALFORMED
-            notify { fifo = events }                                           | notify.fifo            | MALFORMED
-            notify { fifo = /run/ }                                            | notify.fifo            | MALFORMED
-            notify { fifo = [/run/fifo] }                                      | notify.fifo            | WRONG_TYPE
             """)
     void reportsInvalidValueWithoutRevealingPassword(String text, String key, FaultReason reason) {
         ConfigException e = catchThrowableOfType(ConfigException.class, () -> load(text, ""));
@@ -251,27 +166,20 @@ class TrackerReaderTest {
     @Test
     void letsReferenceOverrideWeightAndReverse() throws ConfigException {
         TrackConfig track = load(
-                        "files { a { file = /a, weight = 3, reverse = true }, b { file = /b } }",
-                        "files = [a, { name = b, weight = -254, reverse = true }]")
+                        "scripts { a { command = /a, weight = 3, reverse = true }, b { command = /b } }",
+                        "scripts = [a, { name = b, weight = -253, reverse = true }]")
                 .config()
                 .vrrp()
                 .instances()
                 .getFirst()
                 .track();
 
-        assertThat(track.files())
-                .containsExactly(new TrackerReference("a", 3, true), new TrackerReference("b", -254, true));
-    }
-
-    @Test
-    void readsNotifyFifo() throws ConfigException {
-        assertThat(load("notify.fifo = /run/holdfast/fifo", "").config().vrrp().fifo())
-                .contains(Path.of("/run/holdfast/fifo"));
-        assertThat(load("", "").config().vrrp().fifo()).isEmpty();
+        assertThat(track.scripts())
+                .containsExactly(new TrackerReference("a", 3, true), new TrackerReference("b", -253, true));
     }
 
     @ParameterizedTest
-    @CsvSource({"checks, check", "files, file", "processes, process", "scripts, script"})
+    @CsvSource({"checks, check", "scripts, script"})
     void rejectsReferenceToUndefinedTracker(String key, String kind) {
         ConfigException e = catchThrowableOfType(ConfigException.class, () -> load("", key + " = [ghost]"));
 
@@ -283,7 +191,7 @@ class TrackerReaderTest {
 
     @Test
     void warnsAboutUnusedTracker() throws ConfigException {
-        assertThat(load("files.a { file = /a }, checks.c { tcp = \"h:1\" }", "checks = [c]")
+        assertThat(load("checks.a { tcp = \"h:2\" }, checks.c { tcp = \"h:1\" }", "checks = [c]")
                         .warnings())
                 .extracting(ConfigWarning::reason)
                 .containsExactly(WarningReason.UNUSED_TRACKER);

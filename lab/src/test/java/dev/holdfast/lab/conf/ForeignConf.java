@@ -8,7 +8,7 @@ import java.util.stream.Stream;
 final class ForeignConf {
     private static final String COMMAND =
             "(\\b(?:script|(?:startup|shutdown|\\w*fifo)_script|notify(?!_fifo|_priority)\\w*)\\h+[\"' ]*)";
-    private static final Pattern DEVICE = Pattern.compile("\\b(?:interface|dev|oif|iif)\\h+\"?([\\w.-]+)");
+    private static final Pattern DEVICE = Pattern.compile("\\b(?:interface|dev)\\h+\"?([\\w.-]+)");
     private static final Pattern TRACKED = Pattern.compile("track_interface\\s*\\{([^}]*)");
 
     private ForeignConf() {}
@@ -17,9 +17,8 @@ final class ForeignConf {
     static String withStubs(String text) {
         return text.replaceAll(COMMAND + "/[^\\s\"';]+", "$1/usr/bin/true")
                 .replaceAll(COMMAND + "\\w[\\w.-]*", "$1true")
-                // keepalived needs IPVS in the kernel for the first, and a writable directory for the second.
-                .replaceAll("lvs_sync_daemon.*", "")
-                .replaceAll("(?m)^(\\h*file\\h+\"?)/\\S*/", "$1/run/");
+                // keepalived needs IPVS in the kernel for this keyword.
+                .replaceAll("lvs_sync_daemon.*", "");
     }
 
     /** Returns the interfaces that must exist for keepalived to start. */

@@ -26,7 +26,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -112,8 +111,6 @@ final class HoldfastReader {
                         : "none");
         all.put("addresses", String.join("\n", addresses(spec, spec.addresses())));
         all.put("excluded addresses", sorted(addresses(spec, spec.excludedAddresses())));
-        all.put("routes", lines(spec.routing().routes()));
-        all.put("rules", lines(spec.routing().rules()));
         all.put("down timer advertisements", String.valueOf(spec.downTimerAdvertisements()));
         AnnounceSpec announcements = spec.announcements();
         all.put("announce repeat", String.valueOf(announcements.repeat()));
@@ -138,8 +135,6 @@ final class HoldfastReader {
         return Map.of(
                 "tracked interfaces", tracked(track, TrackerKind.INTERFACE),
                 "tracked scripts", tracked(track, TrackerKind.SCRIPT),
-                "tracked files", tracked(track, TrackerKind.FILE),
-                "tracked processes", tracked(track, TrackerKind.PROCESS),
                 "hook Master", hook(hooks.master()),
                 "hook Backup", hook(hooks.backup()),
                 "hook Fault", hook(hooks.fault()),
@@ -163,7 +158,9 @@ final class HoldfastReader {
     }
 
     private static String hook(List<Hook> hooks) {
-        return lines(hooks, hook -> command(hook.command().argv(), hook.user()));
+        return hooks.stream()
+                .map(hook -> command(hook.command().argv(), hook.user()))
+                .collect(Collectors.joining("\n"));
     }
 
     /** Formats a command with its user's IDs. {@link RandomConf} only uses the users root and nobody. */
@@ -198,13 +195,5 @@ final class HoldfastReader {
 
     private static String sorted(Collection<String> items) {
         return items.stream().sorted().collect(Collectors.joining("\n"));
-    }
-
-    private static String lines(List<?> items) {
-        return lines(items, Object::toString);
-    }
-
-    private static <T> String lines(List<T> items, Function<? super T, String> text) {
-        return items.stream().map(text).collect(Collectors.joining("\n"));
     }
 }

@@ -2,9 +2,6 @@ package dev.holdfast.lab.conf;
 
 import dev.holdfast.lab.Keepalived;
 import dev.holdfast.lab.LabException;
-import dev.holdfast.vrrp.engine.spec.VipAddress;
-import dev.holdfast.vrrp.engine.spec.VirtualRoute;
-import dev.holdfast.vrrp.engine.spec.VirtualRule;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -14,7 +11,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -231,20 +227,6 @@ final class KeepalivedReader {
                 sorted(block.items("Virtual IP Excluded").stream()
                         .map(KeepalivedReader::address)
                         .toList()));
-        all.put(
-                "routes",
-                String.join(
-                        "\n",
-                        block.items("Virtual Routes").stream()
-                                .map(KeepalivedReader::route)
-                                .toList()));
-        all.put(
-                "rules",
-                String.join(
-                        "\n",
-                        block.items("Virtual Rules").stream()
-                                .map(KeepalivedReader::rule)
-                                .toList()));
         all.put("down timer advertisements", block.value("Down timer adverts"));
         all.put("announce repeat", block.value("Gratuitous ARP repeat"));
         all.put("announce delay", block.value("Gratuitous ARP delay"));
@@ -273,10 +255,6 @@ final class KeepalivedReader {
         Map<String, String> all = new HashMap<>();
         all.put("tracked interfaces", sorted(block.items("Tracked interfaces")));
         all.put("tracked scripts", sorted(block.items("Tracked scripts")));
-        all.put("tracked files", sorted(block.items("Tracked files")));
-        List<String> processes = new ArrayList<>(block.items("Tracked processes"));
-        processes.addAll(block.items("Tracked process"));
-        all.put("tracked processes", sorted(processes));
         for (String state : List.of("Master", "Backup", "Fault", "Stop", "Generic")) {
             all.put("hook " + state, block.value(state + " state transition script"));
         }
@@ -323,30 +301,5 @@ final class KeepalivedReader {
                 .replaceAll(
                         " (set|-nodad|deprecated|preferred_lft \\w+|scope global|no_track|home|mngtmpaddr|autojoin)\\b",
                         "");
-    }
-
-    private static String route(String line) {
-        String text = line.replaceFirst("^(prepend|append|add) ", "")
-                .replaceAll(" (proto \\d+|no_track)\\b", "")
-                .replaceAll(" via inet6? ", " via ");
-        return normalize(text, VirtualRoute::parse);
-    }
-
-    private static String rule(String logged) {
-        String line = Pattern.compile("(?<=from |to )\\S+/\\d+")
-                .matcher(logged)
-                .replaceAll(prefix -> VipAddress.parse(prefix.group()).network().toString());
-        return normalize(
-                line.replaceAll(" (protocol \\d+|tos 0x0|no_track)\\b", "").replace("from all ", ""),
-                VirtualRule::parse);
-    }
-
-    /** Normalizes a route or rule to Holdfast's format, or returns it unchanged if Holdfast cannot parse it. */
-    private static String normalize(String text, Function<String, Object> parse) {
-        try {
-            return parse.apply(text).toString();
-        } catch (IllegalArgumentException e) {
-            return text;
-        }
     }
 }

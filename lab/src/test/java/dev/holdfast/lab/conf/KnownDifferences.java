@@ -84,13 +84,19 @@ final class KnownDifferences {
      */
     private static final Map<String, String> REFUSED = Map.of(
             "is not closed before the vrrp_instance on line",
-                    "keepalived mixes two instances, and has the addresses of both on one",
-            "Only keepalived supports version 2 over IPv6", "two hosts would own them",
-            "a value, not a block", "an extra { ends the block early, which can lose most of an instance",
-            "so two hosts could own it at the same time", "two instances have the same address",
-            "auth_type = AH", "two hosts would own them",
+            "keepalived mixes two instances, and has the addresses of both on one",
+            "Only keepalived supports version 2 over IPv6",
+            "two hosts would own them",
+            "a value, not a block",
+            "an extra { ends the block early, which can lose most of an instance",
+            "so two hosts could own it at the same time",
+            "two instances have the same address",
+            "is not supported; accepted: ",
+            "routes, rules, tracked files and processes, and the FIFO need a script instead",
+            "auth_type = AH",
+            "two hosts would own them",
             "one of this host's own IP addresses (not a VIP), in the same address family as the VIPs",
-                    "a host cannot send from a VIP that it does not own yet");
+            "a host cannot send from a VIP that it does not own yet");
 
     private KnownDifferences() {}
 

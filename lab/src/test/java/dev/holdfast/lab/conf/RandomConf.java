@@ -21,8 +21,6 @@ final class RandomConf {
     private final Random random;
     private final List<String> lines = new ArrayList<>();
     private final List<String> scripts = new ArrayList<>();
-    private final List<String> files = new ArrayList<>();
-    private final List<String> processes = new ArrayList<>();
     private final List<String> instances = new ArrayList<>();
     private final String indent;
     /** The probability that a value is unusual, or that a line is untidy. */
@@ -57,12 +55,6 @@ final class RandomConf {
         }
         if (chance(0.2)) {
             parts.add(this::script);
-        }
-        if (chance(0.1)) {
-            parts.add(this::file);
-        }
-        if (chance(0.1)) {
-            parts.add(this::process);
         }
         for (int i = 0; i < count; i++) {
             instances.add(pick("VI_%d", "vi_%d", "web-%d", "%d", "VI.%d").formatted(i + 1));
@@ -149,26 +141,6 @@ final class RandomConf {
         });
     }
 
-    private void file() {
-        String name = "file%d".formatted(files.size());
-        files.add(name);
-        block(pick("track_file ", "vrrp_track_file ") + name, () -> {
-            maybe(1, "file", () -> pick("/run/%s", "\"/run/%s\"").formatted(name));
-            maybe(0.5, "weight", () -> oddOr(pick("1", "2", "-5", "0", "10 reverse"), "300", "x"));
-        });
-    }
-
-    private void process() {
-        String name = "process%d".formatted(processes.size());
-        processes.add(name);
-        block("vrrp_track_process " + name, () -> {
-            maybe(1, "process", () -> pick("nginx", "haproxy", "\"/usr/sbin/nginx -g x\""));
-            maybe(0.5, "weight", () -> oddOr(pick("1", "2", "-5", "0"), "300", "x"));
-            maybe(0.3, "quorum", () -> oddOr("2", "0"));
-            maybe(0.3, "delay", () -> "2");
-        });
-    }
-
     private void group() {
         block("vrrp_sync_group " + pick("G1", "VG_1"), () -> {
             if (chance(0.5)) {
@@ -226,7 +198,6 @@ final class RandomConf {
             hooks();
             rare();
             garp("");
-            routing();
         });
     }
 
@@ -311,8 +282,6 @@ final class RandomConf {
                 "track_interface",
                 KeepalivedReader.INTERFACES,
                 pick(" weight 5", " weight -20", " weight 0"));
-        tracks(share, "track_file", files, pick(" weight 5", " weight -20", " weight 0"));
-        tracks(share, "track_process", processes, pick(" weight 5", " weight -20", " weight 0"));
     }
 
     private void tracks(double share, String keyword, List<String> names, String weight) {
@@ -334,32 +303,6 @@ final class RandomConf {
         maybe(0.05, "notify_fault", this::command);
         maybe(0.05, "notify_stop", this::command);
         maybe(0.1, "notify", this::command);
-    }
-
-    private void routing() {
-        if (chance(0.05)) {
-            block("virtual_routes", () -> {
-                line(pick(
-                        "10.8.0.0/24 via 10.0.0.254",
-                        "default via 10.0.0.254 dev eth0 table 100",
-                        "src 10.0.0.70 to 10.9.0.0/24 via 10.0.0.1 dev eth1",
-                        "10.9.0.0/16 gw 10.0.0.1 metric 5",
-                        "10.9.0.0/16 dev eth0 scope link",
-                        "10.6.0.0/16 via 10.0.0.1 or 10.0.0.2 metric 5",
-                        "10.6.0.0/16 nexthop via 10.0.0.1 weight 2 nexthop via 10.1.0.1 dev eth1",
-                        "default via inet6 fd00::1 dev eth0",
-                        "blackhole 10.7.0.0/24"));
-            });
-        }
-        if (chance(0.05)) {
-            block("virtual_rules", () -> {
-                line(pick(
-                        "from 10.0.0.70 table 100",
-                        "from 10.0.0.0/24 lookup 100 priority 5",
-                        "to 10.3.0.0/16 table 7",
-                        "fwmark 5 table 9"));
-            });
-        }
     }
 
     private String command() {

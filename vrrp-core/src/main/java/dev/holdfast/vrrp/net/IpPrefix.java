@@ -36,17 +36,8 @@ public record IpPrefix(IpAddress address, int length) {
         return other.family() == family() && containing(other, length).equals(this);
     }
 
-    /** All addresses of a family. */
-    public static IpPrefix all(IpFamily family) {
-        return new IpPrefix(new IpAddress(family, 0, 0), 0);
-    }
-
     public IpFamily family() {
         return address.family();
-    }
-
-    public boolean isAll() {
-        return length == 0;
     }
 
     @Override

@@ -30,7 +30,7 @@ import java.util.function.BiPredicate;
  * @param promotion sets promote_secondaries
  * @param arp announces addresses and asks for other holders
  * @param pacer limits the rate of announcements
- * @param requests reads and changes links, routes and rules
+ * @param requests reads and changes links
  * @param arpSettings changes the ARP settings of the parent interfaces of virtual MACs
  * @param listener the rest of the agent
  * @param isVirtual whether an address on the named interface is virtual, and so not usable as a source address

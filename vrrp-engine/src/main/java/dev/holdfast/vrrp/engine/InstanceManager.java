@@ -87,7 +87,7 @@ final class InstanceManager {
 
     private boolean stopped;
 
-    /** Whether the leftovers of an earlier run were removed. Unlike addresses, routes do not expire. */
+    /** Whether the addresses that an earlier run left behind were removed. */
     private boolean leftoversRemoved;
 
     private InstanceManager(EngineLoop loop, SafeListener listener, Arena arena) {
@@ -302,10 +302,6 @@ final class InstanceManager {
 
         if (!leftoversRemoved) {
             leftoversRemoved = true;
-            int left = netlink.removeRoutesAndRules();
-            if (left > 0) {
-                LOG.warn("Removed {} stale routes and rules, left over from a previous run", left);
-            }
             removeLeftoverAddresses();
         }
 

@@ -4,12 +4,9 @@ import dev.holdfast.vrrp.engine.spec.AnnounceSpec;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec.ReceiveChecks;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec.RivalPolicy;
-import dev.holdfast.vrrp.engine.spec.Routing;
 import dev.holdfast.vrrp.engine.spec.Transport;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.engine.spec.VirtualMac;
-import dev.holdfast.vrrp.engine.spec.VirtualRoute;
-import dev.holdfast.vrrp.engine.spec.VirtualRule;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.net.IpFamily;
 import dev.holdfast.vrrp.wire.Authentication;
@@ -38,7 +35,6 @@ public final class SpecBuilder {
     List<VipAddress> excluded = List.of();
     Transport transport = new Transport.Multicast(Optional.empty());
     Authentication authentication = new Authentication.None();
-    Routing routing = Routing.NONE;
     boolean promoteSecondaries = true;
     boolean followsInterface = true;
     RivalPolicy rivals = RivalPolicy.USUAL;
@@ -96,17 +92,6 @@ public final class SpecBuilder {
 
     SpecBuilder excluded(String... values) {
         excluded = Stream.of(values).map(VipAddress::parse).toList();
-        return this;
-    }
-
-    SpecBuilder routes(String... values) {
-        routing = new Routing(Stream.of(values).map(VirtualRoute::parse).toList(), routing.rules());
-        return this;
-    }
-
-    SpecBuilder rules(String... values) {
-        routing = new Routing(
-                routing.routes(), Stream.of(values).map(VirtualRule::parse).toList());
         return this;
     }
 
@@ -223,7 +208,7 @@ public final class SpecBuilder {
                 .receiveChecks(checks)
                 .authentication(authentication)
                 .announcements(announcements);
-        spec.routing(routing).promoteSecondaries(promoteSecondaries).followsInterface(followsInterface);
+        spec.promoteSecondaries(promoteSecondaries).followsInterface(followsInterface);
         vipLifetime.ifPresent(spec::vipLifetime);
         virtualMac.ifPresent(transmit -> spec.virtualMac(new VirtualMac(
                 VirtualMac.nameOf(family, virtualRouterId), VirtualMac.addressOf(family, virtualRouterId), transmit)));

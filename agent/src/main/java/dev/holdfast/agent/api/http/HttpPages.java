@@ -9,9 +9,7 @@ import dev.holdfast.agent.monitoring.views.ClusterMonitor;
 import dev.holdfast.agent.monitoring.views.ClusterStatusCollector;
 import dev.holdfast.agent.monitoring.views.StatusService;
 import dev.holdfast.agent.runtime.text.JsonCodec;
-import dev.holdfast.config.HoldfastConfig;
 import java.util.function.BooleanSupplier;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,7 +26,6 @@ public final class HttpPages implements Pages {
     private final AgentTimers timers;
     private final BooleanSupplier alive;
     private final BooleanSupplier ready;
-    private final Supplier<HoldfastConfig> config;
     private @Nullable AgentMetrics meters;
 
     /**
@@ -42,7 +39,6 @@ public final class HttpPages implements Pages {
             ClusterMonitor monitor,
             StatusPageFeed statusFeed,
             AgentTimers timers,
-            Supplier<HoldfastConfig> config,
             BooleanSupplier alive,
             BooleanSupplier ready) {
         this.alive = alive;
@@ -51,17 +47,13 @@ public final class HttpPages implements Pages {
         this.statusFeed = statusFeed;
         this.timers = timers;
         this.ready = ready;
-        this.config = config;
     }
 
     /** Creates the meters lazily, because many hosts are never scraped. */
     private synchronized AgentMetrics meters() {
         if (meters == null) {
             meters = new AgentMetrics(
-                    timers,
-                    statusService::snapshot,
-                    () -> monitor.latest().map(Problems::forMetrics),
-                    () -> config.get().http().keepalivedMetrics());
+                    timers, statusService::snapshot, () -> monitor.latest().map(Problems::forMetrics));
         }
         return meters;
     }

@@ -4,7 +4,7 @@ import dev.holdfast.vrrp.fsm.VrrpState;
 import java.util.List;
 
 /**
- * A change of a VRRP instance or sync group, as passed to notify hooks and written to the notify FIFO.
+ * A change of a VRRP instance or sync group, as passed to notify hooks.
  *
  * @param name the name of the instance or sync group
  * @param state the new state
@@ -17,19 +17,12 @@ public record NotifyEvent(Kind kind, String name, State state, int priority) {
         GROUP
     }
 
-    /**
-     * The states that hooks see. STOP means that an instance went back to INIT. The last two are not transitions and
-     * appear only in the FIFO.
-     */
+    /** The states that hooks see. STOP means that an instance went back to INIT. */
     public enum State {
         MASTER,
         BACKUP,
         FAULT,
-        STOP,
-        /** The effective priority of a MASTER changed. */
-        MASTER_PRIORITY,
-        /** The effective priority of a BACKUP changed. */
-        BACKUP_PRIORITY;
+        STOP;
 
         /** Converts a protocol state. */
         public static State of(VrrpState state) {

@@ -99,7 +99,6 @@ public final class NotifyHooks {
             case BACKUP -> config.backup();
             case FAULT -> config.fault();
             case STOP -> config.stop();
-            case MASTER_PRIORITY, BACKUP_PRIORITY -> throw new IllegalArgumentException(state + " is not a transition");
         };
     }
 

@@ -2,12 +2,9 @@ package dev.holdfast.agent.failover.track;
 
 import dev.holdfast.config.TrackerConfig;
 import dev.holdfast.config.TrackerConfig.CheckConfig;
-import dev.holdfast.config.TrackerConfig.FileConfig;
-import dev.holdfast.config.TrackerConfig.ProcessConfig;
 import dev.holdfast.config.TrackerConfig.ScriptConfig;
 import dev.holdfast.config.TrackerKind;
 import dev.holdfast.vrrp.policy.RiseFall;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.function.Consumer;
 
@@ -40,29 +37,23 @@ sealed interface Probe permits Probe.Configured, InterfaceProbe, SwarmProbe {
         return RiseFall.State.UNKNOWN;
     }
 
-    /** Called once before the first check, unless this probe replaces another one in a reload. */
-    default void prepare() {}
-
     /**
      * Checks once, and returns when the next check may start.
      *
      * @param onResult receives the result once; not called if there is no result
-     * @throws IOException if an error prevents a result; the previous result is then kept
      */
-    void check(Consumer<ProbeResult> onResult) throws IOException, InterruptedException;
+    void check(Consumer<ProbeResult> onResult) throws InterruptedException;
 
     /** Creates the probe for a configured tracker. The weight is dropped, so that it does not affect equality. */
     static Probe of(TrackerConfig config) {
         return switch (config.withoutWeight()) {
             case ScriptConfig script -> new ScriptProbe(script);
             case CheckConfig check -> new CheckProbe(check);
-            case FileConfig file -> new FileProbe(file);
-            case ProcessConfig process -> new ProcessProbe(process);
         };
     }
 
     /** A probe that takes its name and timing from a {@link TrackerConfig}. */
-    sealed interface Configured extends Probe permits ScriptProbe, CheckProbe, FileProbe, ProcessProbe {
+    sealed interface Configured extends Probe permits ScriptProbe, CheckProbe {
         TrackerConfig config();
 
         @Override

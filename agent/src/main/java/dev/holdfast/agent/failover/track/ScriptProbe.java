@@ -33,6 +33,7 @@ record ScriptProbe(ScriptConfig config) implements Probe.Configured {
     }
 
     private static ProbeResult toProbeResult(ScriptResult result) {
-        return new ProbeResult(result.isSuccess(), 0, result.describe(), result.describeWithStderr());
+        return new ProbeResult(
+                result.isSuccess(), /* forbidsPreemption= */ false, result.describe(), result.describeWithStderr());
     }
 }

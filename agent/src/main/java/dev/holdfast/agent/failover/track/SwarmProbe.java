@@ -34,9 +34,6 @@ import org.jspecify.annotations.Nullable;
  * has lost its Swarm address while another host can take over; see {@link #checkLostAddress}.
  */
 final class SwarmProbe implements Probe {
-    /** The {@link ProbeResult#value} of a host that is healthy, but must not take the VIP from another MASTER. */
-    static final int MUST_NOT_PREEMPT = 1;
-
     private static final int RISE = 2;
     private static final int FALL = 3;
 
@@ -204,7 +201,7 @@ final class SwarmProbe implements Probe {
     }
 
     private static Optional<ProbeResult> healthyWithoutPreemption(String detail) {
-        return Optional.of(new ProbeResult(true, MUST_NOT_PREEMPT, detail));
+        return Optional.of(new ProbeResult(true, /* forbidsPreemption= */ true, detail, detail));
     }
 
     private static Optional<ProbeResult> unhealthy(String detail) {

@@ -1,7 +1,6 @@
 package dev.holdfast.agent.failover.track;
 
 import dev.holdfast.config.TrackConfig.TrackerReference;
-import dev.holdfast.config.TrackerKind;
 import dev.holdfast.vrrp.policy.EffectivePriority.TrackerState;
 import dev.holdfast.vrrp.policy.RiseFall;
 
@@ -26,8 +25,6 @@ public record TrackerEffect(TrackerStatus tracker, int weight, int points, boole
     /** Combines a tracker's status with the weight that an instance gives it, as input for the priority calculation. */
     static TrackerState state(TrackerReference tracked, TrackerStatus tracker) {
         String name = tracker.kind().label() + " " + tracked.name();
-        return tracker.kind() == TrackerKind.FILE
-                ? FileProbe.state(name, tracked, tracker.value())
-                : new TrackerState(name, tracked.weight(), tracked.reverse(), tracker.state() == RiseFall.State.UP);
+        return new TrackerState(name, tracked.weight(), tracked.reverse(), tracker.state() == RiseFall.State.UP);
     }
 }

@@ -2,8 +2,6 @@ package dev.holdfast.agent.failover.track;
 
 import dev.holdfast.config.TrackerKind;
 import dev.holdfast.vrrp.policy.RiseFall;
-import java.io.IOException;
-import java.nio.file.AccessDeniedException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
@@ -24,12 +22,6 @@ final class TrackerThread implements AutoCloseable {
     private final CheckListener checkListener;
     private final RiseFall riseFall;
 
-    /**
-     * Whether this tracker replaces another one after a reload. If so, {@link Probe#prepare} is skipped, because it
-     * would overwrite a tracked file.
-     */
-    private final boolean replacesAnother;
-
     private final Thread thread;
     private volatile TrackerStatus status;
 
@@ -37,21 +29,21 @@ final class TrackerThread implements AutoCloseable {
      * Creates a tracker without starting it.
      *
      * @param previous the status of the tracker that this one replaces in a reload, which is kept until a new result
-     * @param onChange called on the tracker's thread after its state or value changed
+     * @param onChange called on the tracker's thread after its state or its effect on preemption changed
      */
     TrackerThread(Probe probe, Optional<TrackerStatus> previous, Runnable onChange, CheckListener checkListener) {
         this.probe = probe;
         this.onChange = onChange;
         this.checkListener = checkListener;
         this.riseFall = new RiseFall(probe.rise(), probe.fall());
-        this.replacesAnother = previous.isPresent();
         TrackerStatus initial = previous.orElseGet(() -> TrackerStatus.unknown(probe.name(), probe.kind()));
         RiseFall.State state = initial.state() == RiseFall.State.UNKNOWN ? probe.initialState() : initial.state();
         if (state != RiseFall.State.UNKNOWN) {
             // The first recorded result sets the state at once, so this seeds the debouncer.
             riseFall.record(state == RiseFall.State.UP);
         }
-        this.status = new TrackerStatus(probe.name(), probe.kind(), state, initial.value(), initial.detail());
+        this.status =
+                new TrackerStatus(probe.name(), probe.kind(), state, initial.forbidsPreemption(), initial.detail());
         this.thread = Thread.ofVirtual().name("track-" + probe.name()).unstarted(this::runChecks);
     }
 
@@ -85,9 +77,6 @@ final class TrackerThread implements AutoCloseable {
     private void runChecks() {
         long nextCheckNanos = System.nanoTime();
         try {
-            if (!replacesAnother) {
-                probe.prepare();
-            }
             while (!Thread.interrupted()) {
                 check();
                 nextCheckNanos = Math.max(nextCheckNanos + probe.interval().toNanos(), System.nanoTime());
@@ -106,21 +95,13 @@ final class TrackerThread implements AutoCloseable {
     }
 
     /**
-     * Runs one check. An I/O error keeps the previous state. Any other exception counts as a failed check, because
-     * the thread would otherwise die and leave a stale result.
+     * Runs one check. An exception counts as a failed check, because the thread would otherwise die and leave a stale
+     * result.
      */
     private void check() throws InterruptedException {
         long startNanos = System.nanoTime();
         try {
             probe.check(result -> complete(result, startNanos));
-        } catch (IOException e) {
-            TrackerStatus last = status;
-            String reason = e instanceof AccessDeniedException ? "permission denied" : e.getMessage();
-            String detail = "cannot be read, keeping value " + last.value() + ": " + reason;
-            if (!last.detail().equals(Optional.of(detail))) {
-                LOG.warn("{} {} {}", title(probe.kind()), probe.name(), detail);
-                status = new TrackerStatus(probe.name(), probe.kind(), last.state(), last.value(), Optional.of(detail));
-            }
         } catch (RuntimeException | Error e) {
             LOG.debug("{} {} cannot be checked", title(probe.kind()), probe.name(), e);
             complete(ProbeResult.of(false, "cannot be checked: " + e), startNanos);
@@ -141,8 +122,9 @@ final class TrackerThread implements AutoCloseable {
         boolean stateChanged = riseFall.record(result.success());
         boolean falling = !result.success() && riseFall.state() == RiseFall.State.UP;
         String detail = result.detail() + (falling ? "; DOWN after " + probe.fall() + " consecutive failures" : "");
-        status = new TrackerStatus(probe.name(), probe.kind(), riseFall.state(), result.value(), Optional.of(detail));
-        if (stateChanged || previous.value() != result.value()) {
+        status = new TrackerStatus(
+                probe.name(), probe.kind(), riseFall.state(), result.forbidsPreemption(), Optional.of(detail));
+        if (stateChanged || previous.forbidsPreemption() != result.forbidsPreemption()) {
             LOG.info("{} {} is {}: {}", title(probe.kind()), probe.name(), riseFall.state(), result.logDetail());
             onChange.run();
         }
@@ -153,8 +135,6 @@ final class TrackerThread implements AutoCloseable {
             case SCRIPT -> "Script";
             case INTERFACE -> "Interface";
             case CHECK -> "Check";
-            case FILE -> "File";
-            case PROCESS -> "Process";
             case SWARM -> "Swarm";
         };
     }

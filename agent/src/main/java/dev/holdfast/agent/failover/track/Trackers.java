@@ -31,8 +31,7 @@ import java.util.stream.Stream;
  * tracker runs only once even if several instances use it. A tracker without a result has no effect.
  *
  * <p>A host that has just started must not take the VIP from a healthy host before it knows its own health. So an
- * instance does not preempt until each of its trackers has run once, even if that gave no usable result, or until
- * {@link #FIRST_RESULTS_TIMEOUT} has passed.
+ * instance does not preempt until each of its trackers has a result, or until {@link #FIRST_RESULTS_TIMEOUT} has passed.
  *
  * <p>A {@link Probe} defines what a tracker checks, and a {@link TrackerReference} gives its weight for one instance.
  *
@@ -64,10 +63,10 @@ public final class Trackers implements AutoCloseable {
     private Map<Probe, TrackerThread> trackersByProbe = Map.of();
 
     private List<InstanceConfig> instances = List.of();
-    /** New instances that still wait for the first run of a tracker. */
+    /** New instances that still wait for the first result of a tracker. */
     private final Set<String> awaitingFirstResults = new HashSet<>();
 
-    /** The script, check, file and process probes that the configuration defines, whether used or not. */
+    /** The script and check probes that the configuration defines, whether used or not. */
     private Map<TrackerId, Probe> configuredProbes = Map.of();
 
     /**
@@ -83,15 +82,6 @@ public final class Trackers implements AutoCloseable {
     private record Reading(TrackerReference reference, TrackerStatus status) {
         boolean hasResult() {
             return status.state() != RiseFall.State.UNKNOWN;
-        }
-
-        /** A run without a usable result, such as for an unreadable file, leaves only a detail text. */
-        boolean hasRun() {
-            return hasResult() || status.detail().isPresent();
-        }
-
-        boolean forbidsPreemption() {
-            return status.kind() == TrackerKind.SWARM && status.value() == SwarmProbe.MUST_NOT_PREEMPT;
         }
     }
 
@@ -227,7 +217,7 @@ public final class Trackers implements AutoCloseable {
                 "services",
                 TrackerKind.SWARM,
                 RiseFall.State.DOWN,
-                0,
+                /* forbidsPreemption= */ false,
                 Optional.of("another host is better able to serve the VIP"));
         int penalty = -TrackerState.MAX_WEIGHT;
         return Optional.of(new TrackerEffect(status, penalty, penalty, /* fault= */ false));
@@ -274,7 +264,7 @@ public final class Trackers implements AutoCloseable {
         for (InstanceConfig instance : instances) {
             // Read each status once, because the trackers' threads change them at any time.
             List<Reading> readings = readTrackers(instance);
-            if (readings.stream().allMatch(Reading::hasRun)) {
+            if (readings.stream().allMatch(Reading::hasResult)) {
                 awaitingFirstResults.remove(instance.name());
             }
             EffectivePriority priority = computePriority(instance, readings);
@@ -302,7 +292,7 @@ public final class Trackers implements AutoCloseable {
         boolean isFit =
                 fitness.getOrDefault(instance.name(), AddressTracking.Fitness.FIT) == AddressTracking.Fitness.FIT;
         boolean mustNotPreempt = !isFit
-                || readings.stream().anyMatch(Reading::forbidsPreemption)
+                || readings.stream().anyMatch(reading -> reading.status().forbidsPreemption())
                 || awaitingFirstResults.contains(instance.name());
         return new EffectivePriority(computed.priority(), computed.faults(), mustNotPreempt);
     }
@@ -312,7 +302,7 @@ public final class Trackers implements AutoCloseable {
         return new TrackerState(name, weight, /* reverse= */ false, /* up= */ false);
     }
 
-    /** Keeps a new instance from preempting until its trackers have all run, or until the timeout has passed. */
+    /** Keeps a new instance from preempting until its trackers all have a result, or until the timeout has passed. */
     private void startFirstResultsTimer(String instance) {
         awaitingFirstResults.add(instance);
         Thread.ofVirtual().name("first-results").start(() -> {

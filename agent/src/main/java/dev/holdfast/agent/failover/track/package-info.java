@@ -1,5 +1,5 @@
 /**
- * Trackers: health checks of scripts, ports, files, processes, interfaces and the Swarm. As in keepalived, their
+ * Trackers: health checks of scripts, ports, interfaces and the Swarm. As in keepalived, their
  * results change a VRRP instance's priority or put it into FAULT. Start at {@code Trackers}.
  */
 @NullMarked

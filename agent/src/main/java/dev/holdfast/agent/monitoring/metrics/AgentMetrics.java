@@ -17,7 +17,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -42,13 +41,9 @@ public final class AgentMetrics {
      *     it
      * @param findings the problem tracker's latest findings about this host and the cluster, or empty if they are out
      *     of date
-     * @param keepalivedNames whether to export the metric names of keepalived-exporter as well
      */
     public AgentMetrics(
-            AgentTimers timers,
-            Supplier<Optional<AgentSnapshot>> source,
-            Supplier<Optional<List<Finding>>> findings,
-            BooleanSupplier keepalivedNames) {
+            AgentTimers timers, Supplier<Optional<AgentSnapshot>> source, Supplier<Optional<List<Finding>>> findings) {
         this.findings = findings;
         this.source = source;
         registry.config().meterFilter(MeterFilter.deny(id -> MISNAMED_METERS.contains(id.getName())));
@@ -67,7 +62,6 @@ public final class AgentMetrics {
         bind(new TrackerAndHookMeters(), Scrape::status);
         bind(new HealMeters(), scrape -> scrape.status().flatMap(AgentSnapshot::healing));
         bind(new PeerMeters(), scrape -> scrape.status().map(AgentSnapshot::peers));
-        bind(new KeepalivedExporterMeters(), scrape -> Optional.of(scrape).filter(_ -> keepalivedNames.getAsBoolean()));
     }
 
     /**

@@ -19,7 +19,7 @@ final class HealthMeters extends SnapshotMeters<Scrape> {
         gauge(
                 "holdfast.up",
                 "Whether the agent's event loop responded to this scrape (1) or not (0)",
-                scrape -> singleRow(scrape.up()));
+                scrape -> singleRow(scrape.status().isPresent() ? 1 : 0));
         gauge(
                 "holdfast.problem",
                 "Whether a problem is currently firing (1), by code, severity and affected object",

@@ -11,9 +11,4 @@ import java.util.Optional;
  * @param findings the findings about this host and the cluster; empty before the first poll, or if polls fail
  * @param status the agent's status; empty if its event loop does not respond
  */
-record Scrape(Optional<List<Finding>> findings, Optional<AgentSnapshot> status) {
-    /** Returns the value of the {@code up} gauges: 1 if the agent responded, otherwise 0. */
-    long up() {
-        return status.isPresent() ? 1 : 0;
-    }
-}
+record Scrape(Optional<List<Finding>> findings, Optional<AgentSnapshot> status) {}

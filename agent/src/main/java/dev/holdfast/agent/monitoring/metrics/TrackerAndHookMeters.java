@@ -1,9 +1,7 @@
 package dev.holdfast.agent.monitoring.metrics;
 
 import dev.holdfast.agent.failover.notify.NotifyEvent;
-import dev.holdfast.agent.failover.track.TrackerStatus;
 import dev.holdfast.agent.monitoring.status.AgentSnapshot;
-import dev.holdfast.config.TrackerKind;
 import dev.holdfast.vrrp.policy.RiseFall;
 import io.micrometer.core.instrument.Tags;
 import java.util.function.BiFunction;
@@ -11,27 +9,21 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * Meters for trackers (the health checks that affect VRRP priority), and for the notify hooks and the FIFO that
- * announce VRRP transitions.
+ * Meters for trackers (the health checks that affect VRRP priority), and for the notify hooks.
  */
 final class TrackerAndHookMeters extends SnapshotMeters<AgentSnapshot> {
     TrackerAndHookMeters() {
         gauge(
                 "holdfast.tracker.up",
                 "Whether the tracker is up (1) or down (0). Absent until its first check has finished",
-                status -> trackersWithResult(status)
+                status -> status.trackers().stream()
+                        .filter(tracker -> tracker.state() != RiseFall.State.UNKNOWN)
                         .map(tracker -> row(
-                                upValue(tracker),
+                                tracker.state() == RiseFall.State.UP ? 1 : 0,
                                 "name",
                                 tracker.name(),
                                 "kind",
                                 tracker.kind().label())));
-        gauge(
-                "holdfast.tracker.value",
-                "Current value of a tracked file",
-                status -> trackersWithResult(status)
-                        .filter(tracker -> tracker.kind() == TrackerKind.FILE)
-                        .map(tracker -> row(tracker.value(), "name", tracker.name())));
         BiFunction<AgentSnapshot, String, Stream<Row>> runs = (status, subject) -> successAndFailureRows(
                 status.hooks().succeeded().getOrDefault(subject, 0L),
                 status.hooks().failed().getOrDefault(subject, 0L));
@@ -53,19 +45,6 @@ final class TrackerAndHookMeters extends SnapshotMeters<AgentSnapshot> {
                 "holdfast.notify.group.dropped",
                 "Total number of notify hooks of the sync group that were dropped or killed because too many were queued or running",
                 perGroup(dropped));
-        counter(
-                "holdfast.notify.events.lost",
-                "Total number of events that could not be delivered to the reader of the notify FIFO",
-                status -> singleRow(status.process().fifoEventsLost()));
-    }
-
-    /** Returns the trackers that have produced a result. */
-    static Stream<TrackerStatus> trackersWithResult(AgentSnapshot status) {
-        return status.trackers().stream().filter(tracker -> tracker.state() != RiseFall.State.UNKNOWN);
-    }
-
-    static long upValue(TrackerStatus tracker) {
-        return tracker.state() == RiseFall.State.UP ? 1 : 0;
     }
 
     private static Function<AgentSnapshot, Stream<Row>> perInstance(

@@ -96,7 +96,6 @@ public record AgentSnapshot(
      * @param reloads the number of successful configuration reloads
      * @param reloadsRefused the number of reloads that were rejected because the file was invalid
      * @param logLinesDropped the number of log lines dropped because the log's reader was too slow
-     * @param fifoEventsLost the number of VRRP transitions dropped because the notify FIFO's reader was too slow
      * @param httpOpen false if the HTTP port could not be opened
      * @param httpRefusals the numbers of rejected HTTP requests, by the label of the reason; a missing reason means
      *     zero
@@ -106,7 +105,6 @@ public record AgentSnapshot(
             long reloads,
             long reloadsRefused,
             long logLinesDropped,
-            long fifoEventsLost,
 
             boolean httpOpen,
             Map<String, Long> httpRefusals,

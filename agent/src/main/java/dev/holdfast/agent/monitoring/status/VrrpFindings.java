@@ -272,15 +272,14 @@ final class VrrpFindings {
     }
 
     /**
-     * Returns the range of priorities that the configured weights can cause. File trackers are ignored because they
-     * have no fixed effect. So is the Swarm tracker, because its penalty is not configured, and is accompanied by a
-     * handover.
+     * Returns the range of priorities that the configured weights can cause. The Swarm tracker is ignored, because its
+     * penalty is not configured, and is accompanied by a handover.
      */
     private static PriorityRange priorityRange(Member member) {
         return new PriorityRange(
                 member.instance().config().priority(),
                 member.instance().trackers().stream()
-                        .filter(tracker -> tracker.kind() != TrackerKind.FILE && tracker.kind() != TrackerKind.SWARM)
+                        .filter(tracker -> tracker.kind() != TrackerKind.SWARM)
                         .map(InstanceReport.Tracker::weight)
                         .toList());
     }

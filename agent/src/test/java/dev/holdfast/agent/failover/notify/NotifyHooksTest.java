@@ -75,7 +75,6 @@ class NotifyHooksTest {
                         others,
                         others,
                         TIMEOUT,
-                        /* priorityChanges= */ false,
                         /* rivalGone= */ List.of(loggingHook("rival")))));
         notifier.onRivalGone(new NotifyEvent("VI_1", State.MASTER, 100));
         notifier.close(TIMEOUT);
@@ -333,7 +332,7 @@ class NotifyHooksTest {
 
     private static NotifyConfig config(List<Hook> generic, List<Hook> master, List<Hook> fault, Duration maxWait) {
         List<Hook> none = List.of();
-        return new NotifyConfig(generic, master, none, fault, none, maxWait, false, none);
+        return new NotifyConfig(generic, master, none, fault, none, maxWait, none);
     }
 
     private static NotifyConfig forEveryState(Hook... hooks) {

@@ -205,8 +205,8 @@ class SwarmProbeTest {
                 .isEqualTo(Health.HEALTHY);
         assertThat(SwarmProbe.checkOverduePoll(newHost, SwarmTracking.AUTO)).isEmpty();
         assertThat(SwarmProbe.checkHealth(newHostNextToSwarm, SwarmTracking.AUTO)
-                        .map(ProbeResult::value))
-                .contains(SwarmProbe.MUST_NOT_PREEMPT);
+                        .map(ProbeResult::forbidsPreemption))
+                .contains(true);
         assertThat(healthOf(SwarmProbe.checkHealth(formerMember, SwarmTracking.AUTO)))
                 .isEqualTo(Health.UNHEALTHY);
         assertThat(healthOf(SwarmProbe.checkHealth(newHost, SwarmTracking.ON))).isEqualTo(Health.UNHEALTHY);
@@ -219,8 +219,7 @@ class SwarmProbeTest {
         private final Trackers trackers = new Trackers((_, _) -> {}, polls, (_, _, _, _) -> {});
 
         TrackingHost(SwarmTracking tracking) {
-            TrackConfig track =
-                    new TrackConfig(List.of(), List.of(), List.of(), List.of(), List.of(), Optional.of(tracking));
+            TrackConfig track = new TrackConfig(List.of(), List.of(), List.of(), Optional.of(tracking));
             trackers.apply(ConfigFixtures.vrrp(
                     List.of(new InstanceConfig(Fixtures.spec("VI_1", 51, 100), track, NotifyConfig.EMPTY)), List.of()));
         }

@@ -43,8 +43,6 @@ final class TrackerFixtures {
                 references.apply(TrackerKind.SCRIPT),
                 references.apply(TrackerKind.INTERFACE),
                 references.apply(TrackerKind.CHECK),
-                references.apply(TrackerKind.FILE),
-                references.apply(TrackerKind.PROCESS),
                 /* swarm= */ Optional.empty());
         InstanceConfig instance = new InstanceConfig(spec("VI_1", ROUTER_ID, BASE_PRIORITY), track, NotifyConfig.EMPTY);
         return ConfigFixtures.vrrp(List.of(instance), List.of(tracker));

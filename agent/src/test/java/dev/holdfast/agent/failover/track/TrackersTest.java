@@ -94,8 +94,12 @@ class TrackersTest {
         EffectivePriority withoutPreemption = new EffectivePriority(100, List.of(), /* inDoubt= */ true);
         awaitPriority(withoutPreemption);
         assertThat(statuses("VI_1"))
-                .containsExactly(
-                        new TrackerStatus("endless", TrackerKind.SCRIPT, RiseFall.State.UNKNOWN, 0, Optional.empty()));
+                .containsExactly(new TrackerStatus(
+                        "endless",
+                        TrackerKind.SCRIPT,
+                        RiseFall.State.UNKNOWN,
+                        /* forbidsPreemption= */ false,
+                        Optional.empty()));
     }
 
     @Test

@@ -546,7 +546,12 @@ public final class ScriptedCluster {
             var stranger = new InstanceStatus.RefusedSender(
                     IpAddress.parse("10.0.0." + (100 + now.wall().getEpochSecond() % 29)), RejectReason.HMAC_MISSING);
             var penalty = new TrackerEffect(
-                    new TrackerStatus("services", TrackerKind.SWARM, RiseFall.State.DOWN, 0, Optional.empty()),
+                    new TrackerStatus(
+                            "services",
+                            TrackerKind.SWARM,
+                            RiseFall.State.DOWN,
+                            /* forbidsPreemption= */ false,
+                            Optional.empty()),
                     -EffectivePriority.TrackerState.MAX_WEIGHT,
                     -EffectivePriority.TrackerState.MAX_WEIGHT,
                     false);
@@ -604,7 +609,7 @@ public final class ScriptedCluster {
                     new AlertStatus(List.of(RECEIVER), 0, 0, Map.of()),
                     List.of(),
                     plannedWork(),
-                    new AgentSnapshot.ProcessCounters(0, 0, 0, 0, true, Map.of(), List.of()),
+                    new AgentSnapshot.ProcessCounters(0, 0, 0, true, Map.of(), List.of()),
                     List.of());
             report = HostReport.of(
                     status,

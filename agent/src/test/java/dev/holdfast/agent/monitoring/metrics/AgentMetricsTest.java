@@ -26,7 +26,7 @@ class AgentMetricsTest {
 
     @Test
     void exportsTheDocumentedNamesAndLabels() {
-        String text = scrape(Optional.of(STATUS), /* keepalivedNames= */ false);
+        String text = scrape(Optional.of(STATUS));
         assertThat(text.lines())
                 .contains(
                         "holdfast_up 1.0",
@@ -111,8 +111,8 @@ class AgentMetricsTest {
     }
 
     private static List<String> firingProblems(List<Finding> findings) {
-        AgentMetrics metrics = new AgentMetrics(
-                new AgentTimers(), () -> Optional.of(STATUS), () -> Optional.of(findings), () -> false);
+        AgentMetrics metrics =
+                new AgentMetrics(new AgentTimers(), () -> Optional.of(STATUS), () -> Optional.of(findings));
         return holdfastSamples(metrics).stream()
                 .filter(line -> line.startsWith("holdfast_problem") && !line.endsWith(" 0.0"))
                 .toList();
@@ -120,7 +120,7 @@ class AgentMetricsTest {
 
     @Test
     void writesHelpAndTypeOncePerMetric() {
-        String text = scrape(Optional.of(STATUS), /* keepalivedNames= */ false);
+        String text = scrape(Optional.of(STATUS));
         List<String> types =
                 text.lines().filter(line -> line.startsWith("# TYPE holdfast_")).toList();
         assertThat(types).doesNotHaveDuplicates().hasSizeGreaterThan(15);
@@ -131,8 +131,8 @@ class AgentMetricsTest {
     @Test
     void removesAndRestoresMetersWithTheirSource() {
         AtomicReference<AgentSnapshot> currentStatus = new AtomicReference<>(STATUS);
-        AgentMetrics metrics = new AgentMetrics(
-                new AgentTimers(), () -> Optional.ofNullable(currentStatus.get()), Optional::empty, () -> false);
+        AgentMetrics metrics =
+                new AgentMetrics(new AgentTimers(), () -> Optional.ofNullable(currentStatus.get()), Optional::empty);
         List<String> first = holdfastSamples(metrics);
         currentStatus.set(null);
         assertThat(holdfastSamples(metrics)).containsExactly("holdfast_up 0.0");
@@ -149,40 +149,8 @@ class AgentMetricsTest {
 
     @Test
     void exportsOnlyUpGaugeWhenAgentDoesNotRespond() {
-        String text = scrape(Optional.empty(), /* keepalivedNames= */ false);
+        String text = scrape(Optional.empty());
         assertThat(text.lines().filter(line -> line.startsWith("holdfast_"))).containsExactly("holdfast_up 0.0");
-    }
-
-    @Test
-    void exportsKeepalivedExporterNamesOnlyWhenEnabled() {
-        String labels = "{iname=\"VI_1\",intf=\"eth0\",vrid=\"51\"} ";
-        String text = scrape(Optional.of(STATUS), /* keepalivedNames= */ true);
-        assertThat(text.lines())
-                .contains(
-                        "keepalived_up 1.0",
-                        "keepalived_vrrp_state{iname=\"VI_1\",intf=\"eth0\",ip_address=\"10.0.0.70/24\",vrid=\"51\"} 2.0",
-                        "keepalived_advertisements_received_total" + labels + "34.0",
-                        "keepalived_advertisements_sent_total" + labels + "12.0",
-                        "keepalived_become_master_total" + labels + "4.0",
-                        "keepalived_release_master_total" + labels + "3.0",
-                        "keepalived_priority_zero_received_total" + labels + "2.0",
-                        "keepalived_priority_zero_sent_total" + labels + "1.0",
-                        "keepalived_packet_length_errors_total" + labels + "0.0",
-                        "keepalived_ip_ttl_errors_total" + labels + "0.0",
-                        "keepalived_invalid_type_received_total" + labels + "0.0",
-                        "keepalived_address_list_errors_total" + labels + "0.0",
-                        "keepalived_advertisements_interval_errors_total" + labels + "0.0",
-                        "keepalived_authentication_invalid_total" + labels + "0.0",
-                        "keepalived_authentication_mismatch_total" + labels + "0.0",
-                        "keepalived_authentication_failure_total" + labels + "5.0",
-                        "keepalived_script_status{name=\"api\"} 0.0",
-                        "keepalived_script_state{name=\"api\"} 0.0",
-                        "# TYPE keepalived_vrrp_state gauge",
-                        "# TYPE keepalived_advertisements_sent_total counter",
-                        "holdfast_up 1.0");
-        assertThat(scrape(Optional.empty(), /* keepalivedNames= */ true).lines())
-                .contains("keepalived_up 0.0");
-        assertThat(scrape(Optional.of(STATUS), /* keepalivedNames= */ false)).doesNotContain("keepalived_");
     }
 
     /** The HTTP server uses virtual threads, on which a scrape would allocate a hundred times as much memory. */
@@ -195,8 +163,7 @@ class AgentMetricsTest {
                     writer.set(Thread.currentThread());
                     return Optional.of(STATUS);
                 },
-                Optional::empty,
-                () -> false);
+                Optional::empty);
         assertThat(Thread.ofVirtual().start(metrics::scrape).join(Duration.ofSeconds(30)))
                 .isTrue();
         assertThat(writer.get()).isNotNull().returns(false, Thread::isVirtual);
@@ -204,7 +171,7 @@ class AgentMetricsTest {
 
     @Test
     void countsEveryBlockedAndExecutedAction() {
-        String text = scrape(Optional.of(STATUS), /* keepalivedNames= */ false);
+        String text = scrape(Optional.of(STATUS));
         assertThat(text).contains("holdfast_swarm_actions_blocked_total{reason=\"better-candidate\"} 2.0");
         assertThat(EnumSet.complementOf(EnumSet.of(Action.FORCE)))
                 .allMatch(action -> text.contains("_total{action=\"" + action.label() + "\""));
@@ -223,7 +190,7 @@ class AgentMetricsTest {
                 .isEqualTo(report.vrrp().instances().getFirst().trackers());
     }
 
-    private static String scrape(Optional<AgentSnapshot> status, boolean keepalivedNames) {
-        return new AgentMetrics(new AgentTimers(), () -> status, Optional::empty, () -> keepalivedNames).scrape();
+    private static String scrape(Optional<AgentSnapshot> status) {
+        return new AgentMetrics(new AgentTimers(), () -> status, Optional::empty).scrape();
     }
 }

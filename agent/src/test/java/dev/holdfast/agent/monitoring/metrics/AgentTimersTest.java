@@ -62,6 +62,6 @@ class AgentTimersTest {
     }
 
     private AgentMetrics createRegistry() {
-        return new AgentMetrics(timers, Optional::empty, Optional::empty, () -> false);
+        return new AgentMetrics(timers, Optional::empty, Optional::empty);
     }
 }

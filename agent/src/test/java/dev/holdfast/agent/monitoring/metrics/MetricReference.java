@@ -12,7 +12,7 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** Generates the documentation's tables of metrics from a real scrape, so that they cannot drift from the code. */
+/** Generates the documentation's table of metrics from a real scrape, so that it cannot drift from the code. */
 public final class MetricReference {
     private static final Pattern FAMILY =
             Pattern.compile("# HELP (?<name>\\w+) (?<help>.*)\n# TYPE \\w+ (?<type>\\w+)\n(?<sample>.*)");
@@ -20,19 +20,16 @@ public final class MetricReference {
 
     private MetricReference() {}
 
-    /** Returns a Markdown table of the metrics whose names start with the prefix. */
-    public static String table(String prefix) {
+    /** Returns a Markdown table of Holdfast's own metrics, without those of the JVM. */
+    public static String table() {
         String scrape = new AgentMetrics(
-                        sampleTimers(),
-                        () -> Optional.of(SampleAgentSnapshot.withAllMetrics()),
-                        Optional::empty,
-                        () -> true)
+                        sampleTimers(), () -> Optional.of(SampleAgentSnapshot.withAllMetrics()), Optional::empty)
                 .scrape();
         return Markdown.table(
                 List.of("Metric", "Labels", "Type", "Description"),
                 FAMILY.matcher(scrape)
                         .results()
-                        .filter(family -> family.group("name").startsWith(prefix))
+                        .filter(family -> family.group("name").startsWith("holdfast_"))
                         .map(family -> List.of(
                                 Markdown.code(family.group("name")),
                                 labels(family.group("sample")),

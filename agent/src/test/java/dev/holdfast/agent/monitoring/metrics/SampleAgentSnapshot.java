@@ -46,21 +46,28 @@ import java.util.Set;
 
 /** Sample snapshots of an agent that is the VRRP MASTER, with non-zero counters, for tests of the metrics. */
 final class SampleAgentSnapshot {
-    private static final TrackerStatus FAILED_SCRIPT =
-            new TrackerStatus("api", TrackerKind.SCRIPT, RiseFall.State.DOWN, 0, Optional.of("exit status 1"));
+    private static final TrackerStatus FAILED_SCRIPT = new TrackerStatus(
+            "api",
+            TrackerKind.SCRIPT,
+            RiseFall.State.DOWN,
+            /* forbidsPreemption= */ false,
+            Optional.of("exit status 1"));
 
     private SampleAgentSnapshot() {}
 
     /** Returns a status in which the Swarm has no leader and one tracker has no result yet. */
     static AgentSnapshot withoutLeader() {
         TrackerStatus unknown = new TrackerStatus(
-                "eth5", TrackerKind.INTERFACE, RiseFall.State.UNKNOWN, /* value= */ 0, /* detail= */ Optional.empty());
-        return create(unknown, WorldFixtures.inState(SwarmState.NO_LEADER));
+                "eth5",
+                TrackerKind.INTERFACE,
+                RiseFall.State.UNKNOWN,
+                /* forbidsPreemption= */ false,
+                /* detail= */ Optional.empty());
+        return create(List.of(FAILED_SCRIPT, unknown), WorldFixtures.inState(SwarmState.NO_LEADER));
     }
 
     /** Returns a status that yields at least one sample of every metric. */
     static AgentSnapshot withAllMetrics() {
-        TrackerStatus file = new TrackerStatus("load", TrackerKind.FILE, RiseFall.State.UP, 7, Optional.of("7"));
         var serviceAddress = new AddressReport.Router(
                 "10.0.0.53", AddressReport.Kind.SERVICE, AddressReport.ElectionRole.OUT, Optional.empty());
         World world = WorldFixtures.inState(SwarmState.HAS_LEADER)
@@ -68,10 +75,11 @@ final class SampleAgentSnapshot {
         Workload noServices =
                 new Workload(/* services= */ List.of(), /* tasks= */ List.of(), /* includesEndedTasks= */ true);
         return create(
-                file, WorldFixtures.withQueryResult(world, new Query.ListServices(), new ApiReply.Ok<>(noServices)));
+                List.of(FAILED_SCRIPT),
+                WorldFixtures.withQueryResult(world, new Query.ListServices(), new ApiReply.Ok<>(noServices)));
     }
 
-    private static AgentSnapshot create(TrackerStatus secondTracker, World world) {
+    private static AgentSnapshot create(List<TrackerStatus> trackers, World world) {
         return new AgentSnapshot(
                 "cube01",
                 "1.2.3",
@@ -85,7 +93,7 @@ final class SampleAgentSnapshot {
                         List.of(new GroupStatus("G1", List.of("VI_1"), VrrpState.MASTER, Instant.EPOCH)),
                         Optional.empty()),
                 Map.of("eth1", Map.of(RejectReason.UNKNOWN_VRID, 6L)),
-                List.of(FAILED_SCRIPT, secondTracker),
+                trackers,
                 new HookCounters.Totals(
                         /* succeeded= */ Map.of("VI_1", 2L, "group G1", 4L),
                         /* failed= */ Map.of("VI_1", 1L),
@@ -100,7 +108,6 @@ final class SampleAgentSnapshot {
                         /* reloads= */ 1,
                         /* reloadsRefused= */ 2,
                         /* logLinesDropped= */ 3,
-                        /* fifoEventsLost= */ 4,
                         /* httpOpen= */ true,
                         Map.of(HttpRefusal.SLOW_READER.label(), 6L),
                         /* failingTasks= */ List.of()),

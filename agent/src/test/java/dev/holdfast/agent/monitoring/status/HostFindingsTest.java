@@ -210,7 +210,6 @@ class HostFindingsTest {
                         /* reloads= */ 0,
                         /* reloadsRefused= */ 0,
                         /* logLinesDropped= */ 0,
-                        /* fifoEventsLost= */ 0,
                         httpOpen,
                         /* httpRefusals= */ Map.of(),
                         /* failingTasks= */ List.of()),

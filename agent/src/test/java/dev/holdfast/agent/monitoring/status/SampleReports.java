@@ -59,7 +59,6 @@ final class SampleReports {
                         /* reloads= */ 1,
                         /* reloadsRefused= */ 2,
                         /* logLinesDropped= */ 3,
-                        /* fifoEventsLost= */ 4,
                         /* httpOpen= */ true,
                         Map.of(HttpRefusal.SLOW_READER.label(), 5L),
                         List.of("history"))),

@@ -55,7 +55,7 @@ public final class HostNetwork {
                 removers.put(address.address(), port);
                 yield addresses.removeIf(address::sameEntry);
             }
-            case NetlinkMessage.OwnRouteOrRule _, NetlinkMessage.Answer _, NetlinkMessage.Done _ -> false;
+            case NetlinkMessage.Answer _, NetlinkMessage.Done _ -> false;
         };
     }
 

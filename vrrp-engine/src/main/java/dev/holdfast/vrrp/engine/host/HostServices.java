@@ -21,7 +21,7 @@ public interface HostServices {
     /** Sets promote_secondaries. */
     SecondaryPromotion promotion();
 
-    /** Reads and changes links, routes and rules. */
+    /** Reads and changes links. */
     NetlinkClient requests();
 
     /** Changes the ARP settings of interfaces below virtual MACs. */

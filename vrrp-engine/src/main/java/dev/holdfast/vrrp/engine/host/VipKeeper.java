@@ -26,7 +26,6 @@ public final class VipKeeper implements AddressInstaller.Devices {
     private final InstanceErrorLog errorLog;
     private InstanceSpec spec;
     private List<VipAddress> all;
-    private final RoutingKeeper routing;
     private final AddressRepairLimit repairs = new AddressRepairLimit();
     private final AddressRemovalCause remover = new AddressRemovalCause(Path.of("/"));
     private long retryAtNanos = Long.MAX_VALUE;
@@ -48,7 +47,6 @@ public final class VipKeeper implements AddressInstaller.Devices {
         this.errorLog = errorLog;
         this.spec = spec;
         this.all = allOf(spec);
-        this.routing = new RoutingKeeper(services.network(), services.requests());
     }
 
     private static List<VipAddress> allOf(InstanceSpec spec) {
@@ -90,9 +88,8 @@ public final class VipKeeper implements AddressInstaller.Devices {
         return lifetime.renewAtNanos();
     }
 
-    /** Releases the addresses, routes and rules that the next spec does not have. */
+    /** Releases the addresses that the next spec does not have. */
     public void releaseRemoved(long now, InstanceSpec next) {
-        reportFailures(now, routing.configure(spec.routing(), next.routing()));
         List<VipAddress> kept = allOf(next);
         release(now, all.stream().filter(vip -> !kept.contains(vip)).toList());
     }
@@ -117,20 +114,6 @@ public final class VipKeeper implements AddressInstaller.Devices {
             services.vips().renew(this, all, lifetimeSeconds(), this::renewalRefused);
         }
         lifetime.renewed(now, spec);
-        holdRouting(now);
-    }
-
-    /** Runs after the addresses are added, because one may be a route's source. Repeats every second, because the engine gets no route events. */
-    private void holdRouting(long now) {
-        if (spec.routing().isEmpty()) {
-            return;
-        }
-        RoutingKeeper.Outcome outcome = routing.hold(spec.routing());
-        if (!outcome.vanished().isEmpty()) {
-            errorLog.report(now, join(outcome.vanished()) + " disappeared while MASTER; restored");
-        }
-        reportFailures(now, outcome);
-        retryAtNanos = Math.min(retryAtNanos, now + RETRY_NANOS);
     }
 
     /** Renews the lifetimes; only for a MASTER. */
@@ -156,7 +139,6 @@ public final class VipKeeper implements AddressInstaller.Devices {
         lifetime.released();
         renewedLate = false;
         retryAtNanos = Long.MAX_VALUE;
-        reportFailures(now, routing.release(spec.routing()));
         if (!isOwner()) {
             services.vips().releaseUnknown(this, all);
         }
@@ -208,12 +190,10 @@ public final class VipKeeper implements AddressInstaller.Devices {
                 }
             }
             reportFailures(now, outcome);
-            holdRouting(now);
             List<Long> announcedMacs = macs;
             macs = macs();
             return !outcome.added().isEmpty() || !macs.equals(announcedMacs);
         }
-        reportFailures(now, routing.release(spec.routing()));
         AddressInstaller.Outcome outcome = services.vips().release(this, all, isOwner());
         if (!outcome.removed().isEmpty()) {
             errorLog.report(
@@ -293,13 +273,6 @@ public final class VipKeeper implements AddressInstaller.Devices {
 
     private static String join(List<?> addresses) {
         return addresses.stream().map(Object::toString).collect(Collectors.joining(", "));
-    }
-
-    private void reportFailures(long now, RoutingKeeper.Outcome outcome) {
-        outcome.failed().forEach(failure -> errorLog.report(now, failure));
-        if (!outcome.failed().isEmpty()) {
-            retryAtNanos = now + RETRY_NANOS;
-        }
     }
 
     private void reportFailures(long now, AddressInstaller.Outcome outcome) {

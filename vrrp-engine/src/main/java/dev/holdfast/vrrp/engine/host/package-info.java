@@ -1,4 +1,4 @@
-/** This host's links, addresses, routes and virtual MACs. */
+/** This host's links, addresses and virtual MACs. */
 @NullMarked
 package dev.holdfast.vrrp.engine.host;
 

@@ -9,8 +9,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The header and the attributes that all messages of rtnetlink(7) share. {@link LinkCodec}, {@link AddressCodec} and
- * {@link RoutingCodec} know the bodies. All of it is in the host's byte order, padded to four bytes:
+ * The header and the attributes that all messages of rtnetlink(7) share. {@link LinkCodec} and
+ * {@link AddressCodec} know the bodies. All of it is in the host's byte order, padded to four bytes:
  *
  * <pre>
  * nlmsghdr: u32 length | u16 type | u16 flags | u32 sequence | u32 port
@@ -22,9 +22,6 @@ public final class NetlinkCodec {
     public static final int MAX_REQUEST = 1024;
 
     static final int HEADER = 16;
-
-    /** The longest message that fits a request with its header. */
-    static final int MAX_BODY = MAX_REQUEST - HEADER;
 
     static final int RTATTR = 4;
     private static final int ATTRIBUTE_TYPE = 0x3FFF;
@@ -123,7 +120,6 @@ public final class NetlinkCodec {
                         LinkCodec.RTM_DELLINK,
                         AddressCodec.RTM_NEWADDR,
                         AddressCodec.RTM_DELADDR -> true;
-                case RoutingCodec.RTM_NEWROUTE, RoutingCodec.RTM_NEWRULE -> true;
                 default -> false;
             };
             if (known) {
@@ -152,20 +148,15 @@ public final class NetlinkCodec {
                         : new NetlinkMessage.LinkGone(in.getInt(body + 4));
             case AddressCodec.RTM_NEWADDR, AddressCodec.RTM_DELADDR ->
                 AddressCodec.readAddressChange(in, type, body, end);
-            case RoutingCodec.RTM_NEWROUTE, RoutingCodec.RTM_NEWRULE ->
-                RoutingCodec.isTruncated(body, end) ? null : RoutingCodec.readOurs(in, type, body, end);
             default -> null;
         };
     }
 
     /**
-     * Skips valid messages that are not ours: routes, rules and addresses of other families (MCTP, DECnet), which a
+     * Skips valid messages that are not ours, such as addresses of other families (MCTP, DECnet), which a
      * full dump may contain.
      */
     private static boolean isNotForUs(ByteBuffer in, int type, int body, int end) {
-        if (type == RoutingCodec.RTM_NEWROUTE || type == RoutingCodec.RTM_NEWRULE) {
-            return !RoutingCodec.isTruncated(body, end);
-        }
         if (type == LinkCodec.RTM_DELLINK) {
             return end - body >= LinkCodec.IFINFOMSG && LinkCodec.isBridgeEvent(in, body);
         }

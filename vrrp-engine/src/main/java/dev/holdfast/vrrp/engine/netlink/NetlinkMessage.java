@@ -1,7 +1,5 @@
 package dev.holdfast.vrrp.engine.netlink;
 
-import java.nio.ByteBuffer;
-
 /** One message of the kernel, as far as it matters here. */
 public sealed interface NetlinkMessage {
     /** RTM_NEWLINK: a link exists, or changed. */
@@ -20,14 +18,6 @@ public sealed interface NetlinkMessage {
      * @param port the netlink port that asked for it, most often the id of the process; 0: the kernel itself, or unknown
      */
     record AddressGone(HostAddress address, int port) implements NetlinkMessage {}
-
-    /**
-     * RTM_NEWROUTE, RTM_NEWRULE: a route or rule that we made, in this run or an earlier one; those of others are not
-     * reported.
-     *
-     * @param body the message without its header
-     */
-    record OwnRouteOrRule(ByteBuffer body) implements NetlinkMessage {}
 
     /**
      * NLMSG_ERROR: the answer to a request.

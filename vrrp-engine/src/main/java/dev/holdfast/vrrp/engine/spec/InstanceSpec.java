@@ -33,7 +33,6 @@ import org.jspecify.annotations.Nullable;
  * @param excludedAddresses held like the others and not advertised
  * @param transport multicast or unicast
  * @param authentication version 2 only; none for version 3
- * @param routing routes and rules that come and go with the addresses
  * @param promoteSecondaries whether promote_secondaries is set on the interfaces of its addresses while the instance
  *     runs
  * @param followsInterface whether the instance is in FAULT while its interface is down or without a carrier
@@ -63,7 +62,6 @@ public record InstanceSpec(
         List<VipAddress> excludedAddresses,
         Transport transport,
         Authentication authentication,
-        Routing routing,
         boolean promoteSecondaries,
         boolean followsInterface,
         Duration vipLifetime,
@@ -97,7 +95,6 @@ public record InstanceSpec(
                 excludedAddresses,
                 newTransport,
                 authentication,
-                routing,
                 promoteSecondaries,
                 followsInterface,
                 vipLifetime,
@@ -183,7 +180,6 @@ public record InstanceSpec(
         private Transport transport = new Transport.Multicast(Optional.empty());
         private Authentication authentication = new Authentication.None();
         private Optional<HmacSettings> hmac = Optional.empty();
-        private Routing routing = Routing.NONE;
         private boolean promoteSecondaries = true;
         private boolean followsInterface = true;
         private @Nullable Duration vipLifetime;
@@ -266,11 +262,6 @@ public record InstanceSpec(
             return this;
         }
 
-        public Builder routing(Routing value) {
-            routing = value;
-            return this;
-        }
-
         public Builder promoteSecondaries(boolean value) {
             promoteSecondaries = value;
             return this;
@@ -334,7 +325,6 @@ public record InstanceSpec(
                     excludedAddresses,
                     transport,
                     authentication,
-                    routing,
                     promoteSecondaries,
                     followsInterface,
                     vipLifetime != null ? vipLifetime : automaticVipLifetime(version, priority, advertisementInterval),

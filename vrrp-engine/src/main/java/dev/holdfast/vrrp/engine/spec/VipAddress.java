@@ -56,16 +56,11 @@ public record VipAddress(IpAddress address, int prefixLength, AddressOptions opt
 
     /** Whether the network that this address and its prefix length stand for contains another address. */
     public boolean networkContains(IpAddress other) {
-        return network().contains(other);
+        return IpPrefix.containing(address, prefixLength).contains(other);
     }
 
     @Override
     public String toString() {
         return address + "/" + prefixLength;
-    }
-
-    /** The network that it is in. */
-    public IpPrefix network() {
-        return IpPrefix.containing(address, prefixLength);
     }
 }

@@ -1,4 +1,4 @@
-/** What is configured: instances, groups, addresses, routes and rules. */
+/** What is configured: instances, groups and addresses. */
 @NullMarked
 package dev.holdfast.vrrp.engine.spec;
 

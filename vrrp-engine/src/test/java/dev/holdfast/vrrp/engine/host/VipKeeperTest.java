@@ -35,7 +35,7 @@ class VipKeeperTest {
         }
     });
 
-    /** Only these two services are needed for an address without routes. */
+    /** Only these two services are needed. */
     private HostServices services() {
         return (HostServices) Proxy.newProxyInstance(
                 getClass().getClassLoader(),

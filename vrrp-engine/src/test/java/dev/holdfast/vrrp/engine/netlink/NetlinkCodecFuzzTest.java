@@ -44,8 +44,6 @@ class NetlinkCodecFuzzTest {
                 }
                 case NetlinkMessage.Answer(int _, int _, String text) ->
                     assertThat(text).doesNotContain("\0");
-                case NetlinkMessage.OwnRouteOrRule(ByteBuffer body) ->
-                    assertThat(body.remaining()).isGreaterThanOrEqualTo(12);
                 case NetlinkMessage.LinkGone _, NetlinkMessage.Done _ -> {}
             }
         }
