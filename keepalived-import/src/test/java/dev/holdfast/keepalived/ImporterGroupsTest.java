@@ -140,7 +140,7 @@ class ImporterGroupsTest {
                 .satisfies(group -> assertThat(group.members()).hasSize(1));
         assertThat(loaded.warnings())
                 .extracting(ConfigWarning::message)
-                .anyMatch(message -> message.startsWith("k.conf:18: ")
+                .anyMatch(message -> message.startsWith("k.conf:17: ")
                         && message.contains("VI_9 is not an instance and is ignored"));
     }
 
