@@ -13,7 +13,7 @@ import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.recovery.Recovery;
-import dev.holdfast.swarm.core.recovery.RecoveryOutcome;
+import dev.holdfast.swarm.core.recovery.RecoveryProgress;
 import dev.holdfast.swarm.core.world.ActionHistory;
 import java.time.Instant;
 import java.util.List;
@@ -82,8 +82,8 @@ class ArchitectureTest {
                 .that()
                 .resideInAPackage("..recovery")
                 .and()
-                // RecoveryOutcome only describes a recovery to the operator, and no rule depends on it.
-                .doNotBelongToAnyOf(Recovery.class, RecoveryOutcome.class)
+                // RecoveryProgress only describes a recovery to the operator, and no rule depends on it.
+                .doNotBelongToAnyOf(Recovery.class, RecoveryProgress.class)
                 .should()
                 .accessClassesThat()
                 .areAssignableTo(ActionHistory.class)

@@ -4,10 +4,10 @@ import dev.holdfast.agent.monitoring.problems.Problems;
 import dev.holdfast.agent.runtime.schedule.Scheduler;
 import dev.holdfast.swarm.api.Peers;
 import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.swarm.core.gate.Round;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.time.Timestamp;
-import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.host.HealClock;
 import dev.holdfast.vrrp.engine.ffi.BootClock;
 import java.nio.file.Path;
@@ -96,8 +96,8 @@ public final class HistoryRecorder implements AutoCloseable {
     private volatile Consumer<List<Finding>> resumeListener = _ -> {};
     private volatile @Nullable Timestamp stopRequestedAt;
 
-    /** The reconciler's latest world, which includes the journal of repairs. */
-    private volatile Optional<World> world = Optional.empty();
+    /** The reconciler's latest round, whose world includes the journal of repairs. */
+    private volatile Optional<Round> round = Optional.empty();
 
     public HistoryRecorder(Path stateDir, Supplier<String> hostName, Supplier<Peers> peers, Scheduler scheduler) {
         this.file = new EventLogFile(stateDir);
@@ -131,8 +131,8 @@ public final class HistoryRecorder implements AutoCloseable {
     }
 
     /** Records the repairs in the self-healing journal. Must be called every few seconds, and never blocks. */
-    public void recordRepairs(Optional<World> latest) {
-        world = latest;
+    public void recordRepairs(Optional<Round> latest) {
+        round = latest;
         job.wake();
     }
 
@@ -236,9 +236,10 @@ public final class HistoryRecorder implements AutoCloseable {
             List<AddressMove> batch = removeOldestBatchOfMoves();
             events.addAll(AddressMove.toEvents(batch, host, peers.get().hosts().byAddress(), now.nanos()));
         }
-        world.ifPresent(latest -> operations
+        round.ifPresent(latest -> operations
                 .collectNew(host, latest, log.timeline())
-                .forEach(event -> events.add(event.backdatedBy(now.since(latest.now())))));
+                .forEach(event ->
+                        events.add(event.backdatedBy(now.since(latest.world().now())))));
         stopTime.ifPresent(time -> events.add(LocalEvent.agentStopped(host).backdatedBy(now.since(time))));
         log.write(host, events);
     }

@@ -4,11 +4,13 @@ import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.swarm.api.ServiceGateway;
 import dev.holdfast.swarm.core.cluster.Excerpt;
 import dev.holdfast.swarm.core.cluster.SwarmService;
+import dev.holdfast.swarm.core.gate.Round;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
-import dev.holdfast.swarm.core.recovery.RecoveryOutcome;
+import dev.holdfast.swarm.core.recovery.Recovery;
+import dev.holdfast.swarm.core.recovery.RecoveryProgress;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.ActionHistory;
 import dev.holdfast.swarm.core.world.DisplayNames;
@@ -47,7 +49,8 @@ final class OperationEvents {
     /**
      * Returns events for the new operations in the self-healing journal, including one that a crash has interrupted.
      */
-    List<LocalEvent> collectNew(String self, World world, Timeline timeline) {
+    List<LocalEvent> collectNew(String self, Round round, Timeline timeline) {
+        World world = round.world();
         List<LocalEvent> events = new ArrayList<>();
         Set<String> recentKeys = new HashSet<>();
         for (ActionHistory.Entry entry : world.history().entries()) {
@@ -64,7 +67,7 @@ final class OperationEvents {
             }
             if (entry.action() == Action.FORCE) {
                 for (LocalEvent outcome :
-                        findOutcome(entry, key, self, world, timeline).stream().toList()) {
+                        findOutcome(entry, key, self, round, timeline).stream().toList()) {
                     recentKeys.add(outcome.key());
                     if (isNew(outcome.key(), timeline)) {
                         events.add(outcome);
@@ -107,13 +110,17 @@ final class OperationEvents {
      * progress. A recovery that has stopped may still complete later, and then gets a second event.
      */
     private static Optional<LocalEvent> findOutcome(
-            ActionHistory.Entry force, String forceKey, String self, World world, Timeline timeline) {
+            ActionHistory.Entry force, String forceKey, String self, Round round, Timeline timeline) {
+        World world = round.world();
         boolean isLatest = world.history().lastExecuted(Action.FORCE).equals(Optional.of(force));
-        RecoveryOutcome outcome = isLatest ? RecoveryOutcome.of(world).orElse(null) : null;
+        Optional<RecoveryProgress> progress = isLatest ? round.recovery() : Optional.empty();
         String completedKey = forceKey + "/completed";
-        if (outcome instanceof RecoveryOutcome.Completed(Timestamp end, boolean restartDeferred)) {
+        if (progress.isPresent() && progress.get().phase() == Recovery.Phase.DONE) {
+            boolean restartDeferred = progress.get().skipped().contains(Recovery.Phase.RESTART);
             Description text = Description.of(
-                            self, self + " recovered the Swarm in " + TextFormat.duration(end.since(force.startedAt())))
+                            self,
+                            self + " recovered the Swarm in "
+                                    + TextFormat.duration(world.now().since(force.startedAt())))
                     .and("It forced a new cluster, which restarted the tasks on " + self + ".");
             return Optional.of(new LocalEvent(
                     LocalEvent.Phase.ONE_OFF,
@@ -122,7 +129,7 @@ final class OperationEvents {
                     restartDeferred
                             ? text.and("Holdfast will restart Docker once it can do so without losing the quorum.")
                             : text,
-                    world.now().since(end)));
+                    Duration.ZERO));
         }
         if (isRecorded(completedKey, timeline)) {
             return Optional.empty();
@@ -131,7 +138,7 @@ final class OperationEvents {
         String result;
         if (force.failed()) {
             result = "failed after ";
-        } else if (outcome instanceof RecoveryOutcome.Incomplete || outcome instanceof RecoveryOutcome.Stalled) {
+        } else if (progress.filter(RecoveryProgress::isIncomplete).isPresent()) {
             result = "stopped before it was complete, after ";
         } else if (force.result() == Result.INCOMPLETE
                 || !isLatest

@@ -124,7 +124,7 @@ public final class ClusterStatusText {
                         .orElse("");
     }
 
-    private static String formatSteps(List<RecoveryReport.Step> steps) {
+    private static String formatSteps(List<SwarmOverview.Step> steps) {
         return TextFormat.lines(
                 steps,
                 step -> "  %-8s %s%s"

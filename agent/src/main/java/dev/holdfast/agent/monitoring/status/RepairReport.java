@@ -5,6 +5,7 @@ import dev.holdfast.agent.cluster.heal.HealerStatus;
 import dev.holdfast.swarm.core.cluster.Availability;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.recovery.NodeHolds;
+import dev.holdfast.swarm.core.recovery.RecoveryProgress;
 import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.world.World;
 import java.util.List;
@@ -20,7 +21,7 @@ import java.util.stream.Stream;
  *     leader
  * @param recovery the progress of the quorum recovery that this host is performing, if any
  */
-public record RepairReport(List<RuleStatus> rules, List<HoldStatus> holds, Optional<RecoveryReport> recovery) {
+public record RepairReport(List<RuleStatus> rules, List<HoldStatus> holds, Optional<RecoveryProgress> recovery) {
 
     /**
      * A {@link Hold} on a node.
@@ -41,7 +42,8 @@ public record RepairReport(List<RuleStatus> rules, List<HoldStatus> holds, Optio
                 .map(rule -> new RuleStatus(
                         rule.label(), PlanReport.of(healing.round().plan(rule))))
                 .toList();
-        return new RepairReport(rules, holds(healing.round().world()), RecoveryReport.of(healing.round()));
+        return new RepairReport(
+                rules, holds(healing.round().world()), healing.round().recovery());
     }
 
     private static List<HoldStatus> holds(World world) {

@@ -1,8 +1,12 @@
 package dev.holdfast.agent.monitoring.status;
 
 import dev.holdfast.agent.monitoring.status.ClusterReport.Agent;
+import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.swarm.core.cluster.Quorum;
 import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.reason.LabeledEnum;
+import dev.holdfast.swarm.core.recovery.Recovery.Phase;
+import dev.holdfast.swarm.core.recovery.RecoveryProgress;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
@@ -28,7 +32,44 @@ public record SwarmOverview(
         Optional<RunningRecovery> recovery) {
 
     /** A quorum recovery, and the host that performs it. */
-    public record RunningRecovery(String host, List<RecoveryReport.Step> steps) {}
+    public record RunningRecovery(String host, List<Step> steps) {
+        static RunningRecovery of(String host, RecoveryProgress progress) {
+            return new RunningRecovery(
+                    host,
+                    List.of(
+                            Step.of("Run the safety checks", Phase.CHECK, progress),
+                            Step.of("Force a new cluster", Phase.FORCE, progress),
+                            Step.of("Drain or pause the affected nodes", Phase.HOLD, progress),
+                            Step.of("Write a Raft snapshot", Phase.SNAPSHOT, progress),
+                            Step.of("Restart Docker", Phase.RESTART, progress),
+                            Step.of("Reactivate the node", Phase.ACTIVATE, progress)));
+        }
+    }
+
+    /**
+     * One line in the checklist of a recovery.
+     *
+     * @param detail a sentence that says what the current step is waiting for, or why it is blocked
+     */
+    public record Step(String title, State state, Optional<String> detail) {
+        /** Exactly one step is running or blocked. */
+        public enum State implements LabeledEnum {
+            DONE,
+            SKIPPED,
+            RUNNING,
+            BLOCKED,
+            PENDING
+        }
+
+        static Step of(String title, Phase phase, RecoveryProgress progress) {
+            if (phase == progress.phase()) {
+                State state = progress.state() == RecoveryProgress.State.NORMAL ? State.RUNNING : State.BLOCKED;
+                return new Step(title, state, progress.detail().map(TextFormat::sentence));
+            }
+            State past = progress.skipped().contains(phase) ? State.SKIPPED : State.DONE;
+            return new Step(title, phase.isAfter(progress.phase()) ? State.PENDING : past, Optional.empty());
+        }
+    }
 
     /** Summarizes the hosts' reports. Returns empty if none of the hosts is in a Swarm. */
     static Optional<SwarmOverview> of(Presence presence) {
@@ -120,13 +161,16 @@ public record SwarmOverview(
         // A manager that is merely isolated from a leader also runs the safety checks, but that is not a recovery.
         return presence.agents().stream()
                 .filter(agent ->
-                        recoveryOf(agent).filter(RecoveryReport::forced).isPresent())
+                        recoveryOf(agent).filter(RecoveryProgress::hasForced).isPresent())
                 .findFirst()
                 .or(() -> presence.findResponsibleManager().filter(_ -> !presence.hasLeader()))
-                .flatMap(agent -> recoveryOf(agent).map(report -> new RunningRecovery(agent.name(), report.steps())));
+                .flatMap(agent -> recoveryOf(agent).map(progress -> RunningRecovery.of(agent.name(), progress)));
     }
 
-    private static Optional<RecoveryReport> recoveryOf(Agent agent) {
-        return agent.status().flatMap(HostReport::repairs).flatMap(RepairReport::recovery);
+    private static Optional<RecoveryProgress> recoveryOf(Agent agent) {
+        return agent.status()
+                .flatMap(HostReport::repairs)
+                .flatMap(RepairReport::recovery)
+                .filter(progress -> progress.phase() != Phase.DONE);
     }
 }

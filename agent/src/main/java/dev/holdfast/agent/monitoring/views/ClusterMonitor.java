@@ -1,5 +1,6 @@
 package dev.holdfast.agent.monitoring.views;
 
+import dev.holdfast.agent.cluster.heal.HealerStatus;
 import dev.holdfast.agent.cluster.peers.PeersStatus;
 import dev.holdfast.agent.monitoring.alerts.Alerts;
 import dev.holdfast.agent.monitoring.history.HistoryRecorder;
@@ -78,7 +79,7 @@ public final class ClusterMonitor {
 
     /** Runs one scheduled step. While everything is healthy and stable, the other hosts are polled less often. */
     private void poll(AgentSnapshot status) {
-        history.recordRepairs(status.healing().map(healing -> healing.round().world()));
+        history.recordRepairs(status.healing().map(HealerStatus::round));
         boolean healthy = status.peers().agents().stream()
                         .filter(peer -> peer.name().isPresent())
                         .allMatch(PeersStatus.Peer::isReporting)

@@ -31,6 +31,8 @@ import dev.holdfast.config.TrackerKind;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.reason.LabeledEnum;
+import dev.holdfast.swarm.core.recovery.Recovery;
+import dev.holdfast.swarm.core.recovery.RecoveryProgress;
 import dev.holdfast.swarm.host.EnumDefaults;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.policy.RiseFall;
@@ -65,7 +67,12 @@ public final class JsonCodec {
             .enable(SerializationFeature.ORDER_MAP_ENTRIES_BY_KEYS)
             .addModule(new Jdk8Module())
             // An unknown enum constant, sent by a newer version, is read as the default given for its enum.
-            .addModule(new EnumDefaults(VrrpState.FAULT, TrackerKind.CHECK, RiseFall.State.UNKNOWN))
+            .addModule(new EnumDefaults(
+                    VrrpState.FAULT,
+                    TrackerKind.CHECK,
+                    RiseFall.State.UNKNOWN,
+                    Recovery.Phase.DONE,
+                    RecoveryProgress.State.NORMAL))
             .addModule(convert(Instant.class, String.class, Instant::toString, JsonCodec::parseInstant))
             .addModule(convert(Duration.class, Long.class, Duration::toMillis, Duration::ofMillis))
             .addModule(convert(Finding.class, Problem.class, Problem::of, Problem::finding))

@@ -151,6 +151,11 @@ public final class TextFormat {
         return String.format(Locale.ROOT, "%.1f s", time.toMillis() / 1e3);
     }
 
+    /** Turns a clause into a sentence, with a capital letter and a final period. */
+    public static String sentence(String clause) {
+        return clause.isEmpty() ? "" : Character.toUpperCase(clause.charAt(0)) + clause.substring(1) + ".";
+    }
+
     /** Returns the names as in a sentence, for example "a, b and c". */
     public static String joinWithAnd(List<String> names) {
         if (names.size() < 2) {

@@ -624,7 +624,7 @@ public final class ScriptedCluster {
                 tree.withArrayProperty("problems").add(JsonCodec.toTree(note));
                 report = Reports.read(tree, HostReport.class);
             }
-            history.recordRepairs(world);
+            history.recordRepairs(round);
         }
 
         private ClusterReport collect(Function<Host, HostReport> reportOf) {

@@ -7,6 +7,8 @@ import dev.holdfast.swarm.core.cluster.Placements;
 import dev.holdfast.swarm.core.cluster.StandaloneContainer;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.gate.Gate;
+import dev.holdfast.swarm.core.gate.Round;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.RequiredPolicy;
@@ -169,6 +171,6 @@ class OperationEventsTest {
 
     /** Records the journal as a newly started agent does. */
     private void record() {
-        log.write("a", new OperationEvents().collectNew("a", world, log.timeline()));
+        log.write("a", new OperationEvents().collectNew("a", Round.evaluate(world, Gate.ALL), log.timeline()));
     }
 }

@@ -2,9 +2,9 @@ package dev.holdfast.agent.monitoring.history;
 
 import dev.holdfast.agent.monitoring.problems.Problems;
 import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.swarm.core.gate.Round;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.KnownPeers;
-import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -59,8 +59,8 @@ public final class SimulatedHistory {
         log.writeProblems(self, problems);
     }
 
-    public void recordRepairs(World world) {
-        log.write(self, operations.collectNew(self, world, log.timeline()));
+    public void recordRepairs(Round round) {
+        log.write(self, operations.collectNew(self, round, log.timeline()));
     }
 
     /** Starts a new run with the saved entries, and returns the problems that it resumes. */

@@ -52,8 +52,8 @@ class ClusterOverviewTest {
         for (int second = 0; second < 150; second++) {
             cube03.status().swarm().flatMap(SwarmOverview::recovery).stream()
                     .flatMap(recovery -> recovery.steps().stream())
-                    .filter(step -> step.state() == RecoveryReport.State.RUNNING)
-                    .map(RecoveryReport.Step::title)
+                    .filter(step -> step.state() == SwarmOverview.Step.State.RUNNING)
+                    .map(SwarmOverview.Step::title)
                     .filter(title -> running.isEmpty() || !running.getLast().equals(title))
                     .forEach(running::add);
             cluster.run(1);

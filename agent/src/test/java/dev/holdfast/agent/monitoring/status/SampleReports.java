@@ -17,6 +17,8 @@ import dev.holdfast.swarm.core.peer.SettingKey;
 import dev.holdfast.swarm.core.peer.StateVersion;
 import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.recovery.Recovery;
+import dev.holdfast.swarm.core.recovery.RecoveryProgress;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.policy.RiseFall;
 import java.time.Instant;
@@ -234,10 +236,11 @@ final class SampleReports {
                 List.of(new RepairReport.RuleStatus("rejoin", plan("would-leave"))),
                 List.of(new RepairReport.HoldStatus(
                         "cube02", Reason.OLD_TASKS_RUNNING, Availability.PAUSE, Optional.of(290L))),
-                Optional.of(new RecoveryReport(
-                        /* forced= */ true,
-                        List.of(new RecoveryReport.Step(
-                                "Restart Docker", RecoveryReport.State.RUNNING, Optional.of("A detail."))))));
+                Optional.of(new RecoveryProgress(
+                        Recovery.Phase.RESTART,
+                        RecoveryProgress.State.BLOCKED,
+                        Optional.of("a detail"),
+                        List.of(Recovery.Phase.SNAPSHOT))));
     }
 
     private static ServiceList serviceList() {

@@ -7,7 +7,7 @@ import dev.holdfast.swarm.core.gate.Round;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.recovery.Recovery;
-import dev.holdfast.swarm.core.recovery.RecoveryOutcome;
+import dev.holdfast.swarm.core.recovery.RecoveryProgress;
 import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.World;
@@ -51,8 +51,7 @@ public final class Findings {
             }
         }
         findings.replaceAll(finding -> withPossibleCauses(finding, world));
-        Optional<Finding> stoppedRecovery =
-                RecoveryOutcome.of(world).flatMap(outcome -> checkRecovery(outcome, round, host));
+        Optional<Finding> stoppedRecovery = round.recovery().flatMap(recovery -> checkRecovery(recovery, host));
         stoppedRecovery.ifPresent(findings::add);
         round.plans().forEach((rule, plan) -> {
             // The finding about a recovery that has come to a halt already explains why its rule refuses.
@@ -75,20 +74,20 @@ public final class Findings {
     }
 
     /** Reports a forced recovery that has failed, or that cannot continue without the operator. */
-    private static Optional<Finding> checkRecovery(RecoveryOutcome outcome, Round round, String host) {
-        return switch (outcome) {
-            case RecoveryOutcome.Completed _ -> Optional.empty();
-            case RecoveryOutcome.Failed(String error) ->
-                Optional.of(new Finding(
-                        FindingCode.RECOVERY_FAILED,
-                        host,
-                        "Quorum recovery failed on " + host,
-                        "The Swarm still has no leader, because the attempt to force a new cluster failed: " + error
-                                + ".",
-                        Advice.remedyOn(FindingCode.RECOVERY_FAILED, host)));
-            case RecoveryOutcome.Incomplete(String obstacle) -> Optional.of(incompleteRecovery(obstacle, host));
-            case RecoveryOutcome.Stalled _ -> Optional.of(incompleteRecovery(describeStall(round), host));
-        };
+    private static Optional<Finding> checkRecovery(RecoveryProgress recovery, String host) {
+        if (recovery.state() == RecoveryProgress.State.FAILED) {
+            return recovery.detail()
+                    .map(error -> new Finding(
+                            FindingCode.RECOVERY_FAILED,
+                            host,
+                            "Quorum recovery failed on " + host,
+                            "The Swarm still has no leader, because the attempt to force a new cluster failed: " + error
+                                    + ".",
+                            Advice.remedyOn(FindingCode.RECOVERY_FAILED, host)));
+        }
+        return recovery.detail()
+                .filter(_ -> recovery.isIncomplete())
+                .map(obstacle -> incompleteRecovery(obstacle, host));
     }
 
     private static Finding incompleteRecovery(String obstacle, String host) {
@@ -100,15 +99,6 @@ public final class Findings {
                         + ". Overlay networks may not work until Docker is restarted.",
                 "Remove the cause so that Holdfast can continue, or run sudo systemctl restart docker on " + host
                         + ".");
-    }
-
-    private static String describeStall(Round round) {
-        String text = "there has been no progress for " + RecoveryOutcome.STALL_TIME.toMinutes() + " minutes";
-        Plan plan = round.plan(Rules.RECOVER);
-        if (plan instanceof Plan.Wait || plan instanceof Plan.Refuse) {
-            return text + " (" + plan.explanation() + ")";
-        }
-        return round.world().hasLeader() ? text : text + ", and Docker reports no leader";
     }
 
     /** Adds the managers or services whose failure would explain the finding, for use by {@link RootCauses}. */

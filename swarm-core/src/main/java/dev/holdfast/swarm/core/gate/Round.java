@@ -3,6 +3,7 @@ package dev.holdfast.swarm.core.gate;
 import dev.holdfast.swarm.core.address.AddressPolicy;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.recovery.RecoveryProgress;
 import dev.holdfast.swarm.core.rules.BackgroundPolling;
 import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.world.Observation;
@@ -17,6 +18,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.BinaryOperator;
 
@@ -65,6 +67,11 @@ public record Round(
 
     public Plan plan(Rules rule) {
         return Objects.requireNonNull(plans.get(rule));
+    }
+
+    /** Returns the progress of this host's quorum recovery, or empty if there is no current or recent one. */
+    public Optional<RecoveryProgress> recovery() {
+        return RecoveryProgress.of(world, plan(Rules.FORCE), plan(Rules.HOLD), plan(Rules.RECOVER));
     }
 
     /** Returns a copy of this round with the plan of one rule replaced. */

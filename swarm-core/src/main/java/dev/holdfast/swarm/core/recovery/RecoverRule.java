@@ -43,16 +43,15 @@ public final class RecoverRule implements Rule {
         if (!world.hasLeader() && !recovery.isStuck()) {
             return Plan.nothingToDo();
         }
-        // The phase depends on whether the daemon has already restarted, which this query reveals.
-        if (world.successfulResult(new Query.InspectDaemon()).isEmpty()) {
+        // The phase depends on whether the daemon has already restarted.
+        if (!recovery.knowsDaemon()) {
             return new Plan.Wait(Reason.STALE_EVIDENCE, world.now());
         }
         return switch (recovery.phase()) {
-            case AWAIT_HOLDS ->
-                new Plan.Wait(Reason.RECOVERING, "waiting for the nodes to be drained or paused", world.now());
+            case CHECK, FORCE -> throw new IllegalStateException("a recovery exists only after the forced recovery");
+            case HOLD -> new Plan.Wait(Reason.RECOVERING, "waiting for the nodes to be drained or paused", world.now());
             case SNAPSHOT -> new Plan.Act(new Operation.Snapshot(), Reason.RECOVERING, RequiredPolicy.ANY);
             case RESTART -> planRestart(recovery, world);
-            case AWAIT_RESTART -> new Plan.Wait(Reason.RECOVERING, "waiting for Docker to restart", world.now());
             // If a restart is still needed in these phases, something has blocked it, so report the blocker.
             case ACTIVATE, DONE ->
                 recovery.needsRestart() ? recovery.findRestartBlocker().orElseThrow() : Plan.nothingToDo();
@@ -61,6 +60,9 @@ public final class RecoverRule implements Rule {
 
     /** Returns the restart, after a limited wait for the tasks of this drained node to stop and to be replaced. */
     private static Plan planRestart(Recovery recovery, World world) {
+        if (recovery.isRestartUnderWay()) {
+            return new Plan.Wait(Reason.RECOVERING, "waiting for Docker to restart", world.now());
+        }
         Timestamp stopDeadline = recovery.lastProgress().plus(Timing.TASK_STOP);
         boolean tasksAreStopping = recovery.isDrained() && (!world.containers().isEmpty() || wouldLosePorts(world));
         if (tasksAreStopping && world.now().isBefore(stopDeadline)) {
@@ -102,7 +104,7 @@ public final class RecoverRule implements Rule {
         List<PollRequest> requests = new ArrayList<>();
         requests.add(new PollRequest(new Query.PollDocker(), interval));
         requests.add(new PollRequest(new Query.InspectDaemon(), interval));
-        if (recovery.phase() == Recovery.Phase.RESTART) {
+        if (recovery.phase() == Recovery.Phase.RESTART && !recovery.isRestartUnderWay()) {
             requests.addAll(restartPollRequests(interval));
         }
         return List.copyOf(requests);

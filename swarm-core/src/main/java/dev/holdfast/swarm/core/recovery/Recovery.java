@@ -12,6 +12,7 @@ import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Operation.ServicePin;
 import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.reason.LabeledEnum;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.ActionHistory;
@@ -56,25 +57,31 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
     static final Set<Action> STEP_ACTIONS =
             Set.of(Action.DRAIN, Action.SNAPSHOT, Action.RESTART_DOCKER, Action.ACTIVATE);
 
-    /** The steps of a recovery, in their normal order. */
-    public enum Phase {
+    /** The steps of a quorum recovery, in their normal order. A {@link Recovery} exists once the first two are over. */
+    public enum Phase implements LabeledEnum {
+        /** Wait until the conditions for a forced recovery are met. */
+        CHECK,
+        /** Force a new cluster. */
+        FORCE,
         /** Wait until {@link HoldRule} has applied the {@link RecoveryHold}s. */
-        AWAIT_HOLDS,
+        HOLD,
         /**
          * Write a Raft snapshot. With a recent snapshot, the restarted manager becomes leader at once, instead of
          * waiting 10 to 20 s for an election timeout ({@code campaignWhenAble} in SwarmKit).
          */
         SNAPSHOT,
-        /** Run the command that restarts Docker. */
+        /** Restart Docker, and wait until the new daemon has been observed. */
         RESTART,
-        /** The restart command has run, but the new daemon has not been observed yet. */
-        AWAIT_RESTART,
         /**
          * Wait until {@link HoldRule} has ended the drain of this node. The recovery does not wait for the lost nodes,
          * which may stay away permanently.
          */
         ACTIVATE,
-        DONE
+        DONE;
+
+        public boolean isAfter(Phase other) {
+            return compareTo(other) > 0;
+        }
     }
 
     /**
@@ -144,8 +151,16 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
 
     /** Returns whether this host is forcing a new cluster, or is performing the repairs that follow. */
     public static boolean isHealing(World world) {
-        return isInProgress(world)
-                || world.history().running().stream().anyMatch(entry -> entry.action() == Action.FORCE);
+        return isInProgress(world) || isRunning(Action.FORCE, world);
+    }
+
+    static boolean isRunning(Action action, World world) {
+        return world.history().running().stream().anyMatch(entry -> entry.action() == action);
+    }
+
+    /** Returns whether the daemon has been inspected. Only then is it known whether Docker has already restarted. */
+    boolean knowsDaemon() {
+        return world.successfulResult(new Query.InspectDaemon()).isPresent();
     }
 
     /**
@@ -159,18 +174,25 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
     /** Returns the step that is due now. */
     public Phase phase() {
         if (world.nodes().stream().anyMatch(node -> needsDrain(node) || needsPause(node))) {
-            return Phase.AWAIT_HOLDS;
+            return Phase.HOLD;
         }
         if (needsSnapshot()) {
             return Phase.SNAPSHOT;
         }
-        if (isRestartUnderWay()) {
-            return Phase.AWAIT_RESTART;
-        }
-        if (isRestartNeededAndPossible()) {
+        if (isRestartUnderWay() || isRestartNeededAndPossible()) {
             return Phase.RESTART;
         }
         return isDrained() && !hasActivatedOwnNode() ? Phase.ACTIVATE : Phase.DONE;
+    }
+
+    /** Returns whether the work of a phase that is over was left undone. */
+    boolean hasSkipped(Phase phase) {
+        return switch (phase) {
+            case HOLD -> done(Action.DRAIN).isEmpty() && done(Action.PAUSE).isEmpty();
+            case SNAPSHOT -> done(Action.SNAPSHOT).isEmpty();
+            case RESTART -> needsRestart();
+            default -> false;
+        };
     }
 
     /** Returns whether this host has ended its own drain, so that any later drain is not part of the recovery. */
@@ -259,7 +281,7 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
      * Returns whether the restart command has just run, or may have run, but the old daemon is still there. That can
      * only be determined if the run ID of the old daemon is known.
      */
-    private boolean isRestartUnderWay() {
+    boolean isRestartUnderWay() {
         boolean commandJustRan = done(Action.RESTART_DOCKER).stream()
                 .anyMatch(restart -> restart.endedAt().isYoungerThan(Outcomes.DAEMON_STOP_TIMEOUT, world.now()));
         return (commandJustRan || isRestartUnknown()) && force.daemonRunId().isPresent() && !hasDaemonRestarted();

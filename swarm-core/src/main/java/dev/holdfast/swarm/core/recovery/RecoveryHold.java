@@ -2,7 +2,6 @@ package dev.holdfast.swarm.core.recovery;
 
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.reason.HoldReason;
-import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.World;
 import java.util.Optional;
 
@@ -25,12 +24,11 @@ final class RecoveryHold {
         if (recovery == null) {
             return Optional.empty();
         }
-        // Only this query shows whether Docker has already restarted, in which case the recovery needs fewer holds.
-        boolean knowsDaemon = world.successfulResult(new Query.InspectDaemon()).isPresent();
-        if (knowsDaemon && recovery.needsDrain(node)) {
+        // If Docker has already restarted, the recovery needs fewer holds.
+        if (recovery.knowsDaemon() && recovery.needsDrain(node)) {
             return Optional.of(Hold.drain(HoldReason.RECOVERING));
         }
-        if (knowsDaemon && recovery.needsPause(node)) {
+        if (recovery.knowsDaemon() && recovery.needsPause(node)) {
             return Optional.of(Hold.pause(HoldReason.RECOVERING));
         }
         return findUntilRestart(node, recovery, world)
@@ -44,7 +42,7 @@ final class RecoveryHold {
     private static Optional<Hold> findUntilRestart(SwarmNode node, Recovery recovery, World world) {
         if (world.isOwnNode(node.id())) {
             return Optional.of(Hold.drain(HoldReason.RECOVERING))
-                    .filter(_ -> node.isDrainedByHoldfast() && recovery.phase().compareTo(Recovery.Phase.ACTIVATE) < 0);
+                    .filter(_ -> node.isDrainedByHoldfast() && !recovery.phase().isAfter(Recovery.Phase.RESTART));
         }
         return Optional.of(Hold.pause(HoldReason.RECOVERING))
                 .filter(_ -> node.isPausedByHoldfast() && Recovery.isInProgress(world));

@@ -1,8 +1,8 @@
 /**
  * The repairs that follow a forced recovery, and those that make it safe for a node to return after any absence. Start
- * at {@link dev.holdfast.swarm.core.recovery.Recovery}, which derives the progress of a recovery from the journal.
- * {@code Timing} has the timeouts of the steps, and {@code RecoveryOutcome} the thresholds for reporting a failing or
- * stalled recovery. The <em>recovering manager</em> is the one that forced the new cluster.
+ * at {@link dev.holdfast.swarm.core.recovery.Recovery}, which derives the phase of a recovery from the journal.
+ * {@code Timing} has the timeouts of the steps, and {@code RecoveryProgress} describes a recovery to the operator.
+ * The <em>recovering manager</em> is the one that forced the new cluster.
  *
  * <table>
  *   <caption>The steps after a forced recovery, in order</caption>

@@ -17,7 +17,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /** Tests for how long an agent's report announces a cluster-wide action, which makes the other agents wait. */
-class AgentReportFactoryTest {
+class HeartbeatFactoryTest {
 
     /** How long a cluster-wide action stays announced after it has ended. */
     private static final int SETTLE_SECONDS = 30;

@@ -1,0 +1,123 @@
+package dev.holdfast.swarm.core.rules;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.swarm.core.finding.FindingCode;
+import dev.holdfast.swarm.core.finding.Findings;
+import dev.holdfast.swarm.core.plan.Result;
+import dev.holdfast.swarm.core.recovery.Recovery.Phase;
+import dev.holdfast.swarm.core.recovery.RecoveryProgress;
+import dev.holdfast.swarm.core.recovery.RecoveryProgress.State;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** Tests how a recovery is described to the operator, and that the findings agree with that description. */
+class RecoveryProgressTest {
+    private RecoveryFixture host = new RecoveryFixture();
+
+    @Test
+    void isAbsentWithoutARecovery() {
+        assertThat(host.builder.runRound().recovery()).isEmpty();
+    }
+
+    @Test
+    void passesThroughThePhasesInOrder() {
+        host.force();
+
+        List<RecoveryProgress> seen = Stream.generate(() -> {
+                    RecoveryProgress current = progress();
+                    host.runSeconds(1);
+                    return current;
+                })
+                .limit(120)
+                .toList();
+
+        assertThat(seen).extracting(RecoveryProgress::state).containsOnly(State.NORMAL);
+        assertThat(seen)
+                .extracting(RecoveryProgress::phase)
+                .isSorted()
+                .containsOnly(Phase.HOLD, Phase.SNAPSHOT, Phase.RESTART, Phase.ACTIVATE, Phase.DONE);
+        assertThat(seen.getLast().skipped()).isEmpty();
+    }
+
+    @Test
+    void isCompleteWithoutTheRestartIfThatWouldCostTheQuorum() {
+        host.force().withReachableManagers(2).runSeconds(120);
+
+        assertThat(progress())
+                .isEqualTo(new RecoveryProgress(
+                        Phase.DONE,
+                        State.NORMAL,
+                        Optional.empty(),
+                        List.of(Phase.HOLD, Phase.SNAPSHOT, Phase.RESTART)));
+    }
+
+    @Test
+    void isBlockedIfTheRestartIsLeftToTheOperator() {
+        host = new RecoveryFixture(List.of()).force().runSeconds(70);
+
+        assertProgress(Phase.RESTART, State.BLOCKED, FindingCode.RECOVERY_INCOMPLETE);
+        assertThat(progress().detail().orElseThrow()).endsWith("(no command is set in swarm.heal.restart-docker)");
+    }
+
+    @Test
+    void isBlockedOnceAStepKeepsFailing() {
+        host.force().actionResult = Result.FAILURE;
+
+        host.runSeconds(5);
+        assertProgress(Phase.HOLD, State.NORMAL, FindingCode.RECOVERY_IN_PROGRESS);
+
+        host.runSeconds(15);
+        assertProgress(Phase.HOLD, State.BLOCKED, FindingCode.RECOVERY_INCOMPLETE);
+    }
+
+    @Test
+    void isBlockedIfDockerElectsNoLeaderForThreeMinutes() {
+        host.recordForce(Result.SUCCESS, Duration.ofSeconds(9)).builder.withDocker(SwarmState.NO_LEADER);
+
+        host.runSeconds(10);
+        assertProgress(Phase.FORCE, State.NORMAL, FindingCode.RECOVERY_IN_PROGRESS);
+
+        host.runSeconds(180);
+        assertProgress(Phase.FORCE, State.BLOCKED, FindingCode.RECOVERY_INCOMPLETE);
+        assertThat(progress().detail())
+                .contains("there has been no progress for 3 minutes, and Docker reports no leader");
+    }
+
+    @Test
+    void hasFailedUntilThereIsALeaderAgain() {
+        host.recordForce(Result.FAILURE, Duration.ofSeconds(9)).runSeconds(1);
+
+        assertProgress(Phase.FORCE, State.FAILED, FindingCode.RECOVERY_FAILED);
+        assertThat(progress().hasForced()).isFalse();
+        assertThat(host.withReachableManagers(3)
+                        .runSeconds(20)
+                        .builder
+                        .runRound()
+                        .recovery())
+                .isEmpty();
+    }
+
+    private RecoveryProgress progress() {
+        return host.builder.runRound().recovery().orElseThrow();
+    }
+
+    private void assertProgress(Phase phase, State state, FindingCode finding) {
+        assertThat(progress())
+                .extracting(RecoveryProgress::phase, RecoveryProgress::state)
+                .containsExactly(phase, state);
+        assertThat(Findings.of(host.builder.runRound(), "m1"))
+                .extracting(Finding::code)
+                .filteredOn(
+                        List.of(
+                                FindingCode.RECOVERY_IN_PROGRESS,
+                                FindingCode.RECOVERY_INCOMPLETE,
+                                FindingCode.RECOVERY_FAILED)::contains)
+                .containsExactly(finding);
+    }
+}
