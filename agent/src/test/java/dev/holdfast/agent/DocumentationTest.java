@@ -141,7 +141,7 @@ class DocumentationTest {
     @MethodSource("commandLines")
     void parsesEveryDocumentedCommandLine(String line, @TempDir Path directory) {
         List<String> words = new ArrayList<>(List.of(line.split("\\s+", -1)));
-        if (Stream.of("status", "heal", "handover", "dropped", "reload", "history", "alerts", "get")
+        if (Stream.of("status", "heal", "handover", "reload", "history", "alerts", "get")
                 .anyMatch(line::startsWith)) {
             // An empty run directory keeps these commands away from a real agent on this machine.
             words.addAll(List.of("--run-dir", directory.toString()));

@@ -60,7 +60,7 @@ public final class Cli {
             Map.entry(
                     "Setup Commands",
                     List.of("init", "token", "join", "forget", "address", "alerts", "check", "reload")),
-            Map.entry("Failover and Recovery Commands", List.of("whatif", "handover", "heal", "dropped")),
+            Map.entry("Failover and Recovery Commands", List.of("whatif", "handover", "heal")),
             Map.entry("Migration Commands", List.of("import", "sign")),
             Map.entry("Other Commands", List.of("run", "completion", "help", "version")));
 
@@ -88,7 +88,6 @@ public final class Cli {
         commands.put("maintenance on", new MaintenanceCommand(output, /* on= */ true));
         commands.put("maintenance off", new MaintenanceCommand(output, /* on= */ false));
         commands.put("handover", new HandoverCommand(output));
-        commands.put("dropped", new DroppedCommand(output));
         commands.put("forget", new ForgetCommand(output));
         commands.put("address allow", new AddressCommand(output, /* allows= */ true));
         commands.put("address remove", new AddressCommand(output, /* allows= */ false));

@@ -2,7 +2,6 @@ package dev.holdfast.swarm.api;
 
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.Availability;
-import dev.holdfast.swarm.core.cluster.DroppedChange;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.NetworkAttachment;
 import dev.holdfast.swarm.core.cluster.NodeAddresses;
@@ -12,8 +11,6 @@ import dev.holdfast.swarm.core.cluster.SwarmInventory;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
-import java.util.function.Consumer;
 
 /**
  * The Docker operations on the Swarm's membership and stored objects that self-healing uses. Methods block. Each
@@ -94,39 +91,4 @@ public interface SwarmAdministration {
      */
     @Mutating
     ApiReply<String> triggerRaftSnapshot();
-
-    /**
-     * Passes the spec of each Swarm object to the consumer.
-     *
-     * @return the IDs of the nodes that were healthy after the specs had been read. With these, the caller can tell
-     *     whether a lost manager has returned, and may have rolled the specs back
-     */
-    ApiReply<Set<String>> readSpecs(Consumer<Spec> consumer);
-
-    /**
-     * The spec of one Swarm object, without IDs and without Holdfast's own additions.
-     *
-     * @param fingerprint a hash that changes when the spec does
-     * @param previousFingerprint the fingerprint before the latest update, which Docker keeps only for services
-     * @param json the spec itself; empty if it is not to be saved
-     */
-    record Spec(
-            DroppedChange.Kind kind,
-            String name,
-            String fingerprint,
-            Optional<String> previousFingerprint,
-            Optional<Secret> json) {
-        /** Creates the spec of an object whose previous version is unknown. */
-        public static Spec of(DroppedChange.Kind kind, String name, String fingerprint, Optional<Secret> json) {
-            return new Spec(kind, name, fingerprint, Optional.empty(), json);
-        }
-
-        public String subject() {
-            return kind.subject(name);
-        }
-
-        public Spec withoutJson() {
-            return new Spec(kind, name, fingerprint, previousFingerprint, Optional.empty());
-        }
-    }
 }

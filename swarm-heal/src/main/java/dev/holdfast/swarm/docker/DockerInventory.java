@@ -2,12 +2,14 @@ package dev.holdfast.swarm.docker;
 
 import static dev.holdfast.swarm.docker.DockerJson.text;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.Availability;
 import dev.holdfast.swarm.core.cluster.SwarmInventory;
 import dev.holdfast.swarm.core.cluster.SwarmInventory.Item;
 import dev.holdfast.swarm.docker.DockerJson.RawObject;
+import dev.holdfast.swarm.host.StateDirectory;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -18,6 +20,7 @@ import java.util.Optional;
  * its spec). After a split-brain, Holdfast compares the inventories of both sides.
  */
 record DockerInventory(DockerApi api) {
+    private static final int FINGERPRINT_LENGTH = 16;
 
     /** The kinds of object that Docker can list, in the order of the inventory. */
     private enum Kind {
@@ -64,7 +67,7 @@ record DockerInventory(DockerApi api) {
     }
 
     private static Item toSettingsItem(ObjectNode swarm) {
-        String fingerprint = DockerSpecs.fingerprint(swarm.deepCopy().retain("Spec", "JoinTokens"));
+        String fingerprint = fingerprint(swarm.deepCopy().retain("Spec", "JoinTokens"));
         return new Item("swarm", text(swarm, "ID"), "settings or join tokens", fingerprint);
     }
 
@@ -91,7 +94,7 @@ record DockerInventory(DockerApi api) {
         }
         // Nodes are named after their host. All other objects have a name in their spec.
         String name = object.host() != null ? text(object.host().name()) : text(spec, "Name");
-        return Optional.of(new Item(kind.label, text(object.id()), name, DockerSpecs.fingerprint(spec)));
+        return Optional.of(new Item(kind.label, text(object.id()), name, fingerprint(spec)));
     }
 
     /** Removes the restart counter and Holdfast's placement constraint, if the spec has them. */
@@ -111,5 +114,18 @@ record DockerInventory(DockerApi api) {
     private static boolean hasDefaultSettings(ObjectNode nodeSpec) {
         return nodeSpec.path("Labels").isEmpty()
                 && text(nodeSpec, "Availability").equals(Availability.ACTIVE.label());
+    }
+
+    /** Returns a short hash of the spec. Empty parts are ignored, because Docker treats them like missing ones. */
+    private static String fingerprint(JsonNode spec) {
+        return StateDirectory.checksum(withoutEmptyParts(spec.deepCopy()).toString())
+                .substring(0, FINGERPRINT_LENGTH);
+    }
+
+    private static JsonNode withoutEmptyParts(JsonNode node) {
+        node.forEach(DockerInventory::withoutEmptyParts);
+        return node instanceof ObjectNode object
+                ? object.removeIf(part -> part.isNull() || (part.isContainerNode() && part.isEmpty()))
+                : node;
     }
 }

@@ -221,8 +221,7 @@ final class DockerJson {
             @JsonProperty("Ingress") boolean ingress,
             @JsonProperty("Version") @Nullable ObjectVersion version,
             @JsonProperty("Description") @Nullable Host host,
-            @JsonProperty("Spec") @Nullable ObjectNode spec,
-            @JsonProperty("PreviousSpec") @Nullable ObjectNode previousSpec) {
+            @JsonProperty("Spec") @Nullable ObjectNode spec) {
 
         record Host(@JsonProperty("Hostname") @Nullable String name) {}
     }

@@ -10,7 +10,6 @@ import com.github.dockerjava.api.model.SwarmJoinTokens;
 import dev.holdfast.swarm.api.JoinTokens;
 import dev.holdfast.swarm.api.SwarmAdministration;
 import dev.holdfast.swarm.api.SwarmAdministration.JoinRequest;
-import dev.holdfast.swarm.api.SwarmAdministration.Spec;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.Availability;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
@@ -26,8 +25,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
-import java.util.function.Consumer;
 
 /**
  * Implements {@link SwarmAdministration} with the Docker HTTP API. When Holdfast drains a node, it also sets the
@@ -177,7 +174,7 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
     }
 
     /** Removes the temporary edits of {@link #triggerRaftSnapshot} from the Swarm's spec, if it has them. */
-    static void undoSnapshotTrigger(ObjectNode spec) {
+    private static void undoSnapshotTrigger(ObjectNode spec) {
         if (spec.path("Labels").has(SAVED_INTERVAL_LABEL)) {
             restoreSnapshotInterval(spec);
             spec.withObject("/Labels").remove(SAVED_INTERVAL_LABEL);
@@ -221,10 +218,5 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
                 new ApiReply.Failed<>(fault, secret.redact(detail));
             case ApiReply.Ok<String> _, ApiReply.NotSent<String> _ -> reply;
         };
-    }
-
-    @Override
-    public ApiReply<Set<String>> readSpecs(Consumer<Spec> consumer) {
-        return new DockerSpecs(api).read(consumer);
     }
 }

@@ -8,7 +8,6 @@ import com.fasterxml.jackson.databind.module.SimpleModule;
 import dev.holdfast.swarm.core.cluster.Availability;
 import dev.holdfast.swarm.core.cluster.Claimant;
 import dev.holdfast.swarm.core.cluster.DataLocation;
-import dev.holdfast.swarm.core.cluster.DroppedChange;
 import dev.holdfast.swarm.core.cluster.OverlayOutcome;
 import dev.holdfast.swarm.core.cluster.PortOutcome;
 import dev.holdfast.swarm.core.cluster.Reachability;
@@ -56,10 +55,7 @@ public final class EnumDefaults extends SimpleModule {
             PortOutcome.SILENT,
             OverlayOutcome.UNTESTED,
             // This is the only stage of the signing rollout that is compatible with both other stages.
-            MemberList.Signing.STARTED,
-            // The content of an unknown kind of object is treated as secret.
-            DroppedChange.Kind.SWARM,
-            DroppedChange.ChangeType.CHANGED);
+            MemberList.Signing.STARTED);
 
     private final List<Enum<?>> defaults = new ArrayList<>(DEFAULTS);
 

@@ -9,7 +9,6 @@ import dev.holdfast.swarm.core.world.SuspectedQuorumLoss;
 import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.sense.HealEnvironment;
 import dev.holdfast.swarm.sense.Sensors;
-import dev.holdfast.swarm.sense.SpecArchive;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -190,9 +189,5 @@ final class QueryScheduler {
         if (!Thread.currentThread().isInterrupted()) {
             world.submit(result);
         }
-    }
-
-    SpecArchive specArchive() {
-        return sensors.specArchive();
     }
 }

@@ -65,7 +65,6 @@ public final class Reconciler {
     private final QueryScheduler queries;
     private final Executor executor;
     private final HealRequests healRequests;
-    private final DroppedChanges droppedChanges;
     private final RejoinRequestHandler rejoinRequests;
     private final DecisionLog decisionLog;
     /** Whether a background write is running. There is at most one; a later round saves what changes meanwhile. */
@@ -115,7 +114,6 @@ public final class Reconciler {
         this.queries = new QueryScheduler(environment, new Sensors(environment, journal), world);
         this.healRequests = new HealRequests(environment.clock(), gate, world, queries, journal);
         this.executor = new Executor(environment, gate, world, queries, journal);
-        this.droppedChanges = new DroppedChanges(environment, world, queries, journal);
         this.rejoinRequests = new RejoinRequestHandler(world, environment.administration());
         this.decisionLog = new DecisionLog(journal, listener, savedState);
     }
@@ -288,8 +286,6 @@ public final class Reconciler {
                 yield new PeerReply.Done("");
             }
 
-            case PeerRequest.Dismiss _ -> droppedChanges.dismiss(requester);
-
             case PeerRequest.Standing(String nodeId) -> rejoinRequests.nodeStatus(nodeId);
             case PeerRequest.Inventory _ -> rejoinRequests.inventory();
             case PeerRequest.Readmit readmit -> rejoinRequests.readmit(requester, readmit);
@@ -300,10 +296,6 @@ public final class Reconciler {
 
     public HealRequests healRequests() {
         return healRequests;
-    }
-
-    public DroppedChanges droppedChanges() {
-        return droppedChanges;
     }
 
     public Journal journal() {

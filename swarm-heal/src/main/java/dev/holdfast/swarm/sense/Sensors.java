@@ -48,13 +48,11 @@ public final class Sensors {
 
     private final HealEnvironment environment;
     private final Journal journal;
-    private final SpecArchive specArchive;
     private final PublishedPortSensor ports;
 
     public Sensors(HealEnvironment environment, Journal journal) {
         this.environment = environment;
         this.journal = journal;
-        this.specArchive = new SpecArchive(environment);
         this.ports = new PublishedPortSensor(
                 environment.managerProbe(), environment.host(), environment.threads(), environment.random());
     }
@@ -113,7 +111,6 @@ public final class Sensors {
             // Manager membership and rejoining.
             case Query.ProbeManagerDirectly(Endpoint manager) ->
                 environment.managerProbe().probe(manager);
-            case Query.FindDroppedChanges dropped -> specArchive.scanAndUpdate(dropped, world);
 
             case Query.ListSwarmObjects _ -> environment.administration().readInventory();
             case Query.GetNodeSetup _ -> environment.administration().readNodeSetup();
@@ -263,9 +260,5 @@ public final class Sensors {
         return docker.listServices()
                 .flatMap(services ->
                         docker.listTasks().map(tasks -> new Workload(services, tasks, docker.listsEndedTasks())));
-    }
-
-    public SpecArchive specArchive() {
-        return specArchive;
     }
 }

@@ -123,7 +123,6 @@ public final class ReconcilerFixture implements HealListener, Threads {
             stubs.put(listMethod, _ -> new ApiReply.Ok<>(List.of()));
         }
         stubs.put("listGossipPeers", _ -> new ApiReply.Ok<>(Set.of()));
-        stubs.put("readSpecs", _ -> new ApiReply.Ok<>(Set.of()));
         stubs.put("readNodeSetup", _ -> new ApiReply.Ok<>(NodeSetup.DEFAULTS));
         stubs.put("startDataWatchdog", _ -> (HostGateway.Watchdog) watchdogPins::addAll);
         stubs.put("readLastLogIndex", _ -> 0L);

@@ -25,11 +25,6 @@ class StateFileFormatTest {
     }
 
     @Test
-    void keepsFormatOfSpecArchive() throws IOException {
-        GoldenFiles.assertFormatUnchanged(SpecArchive.FILE, SpecArchive.State.class);
-    }
-
-    @Test
     void keepsFormatOfJoinTokens() throws IOException {
         GoldenFiles.assertFormatUnchanged(SavedJoinTokens.FILE, JoinTokens.class);
     }

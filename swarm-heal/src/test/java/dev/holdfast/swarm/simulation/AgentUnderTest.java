@@ -39,8 +39,8 @@ interface AgentUnderTest {
     /** Returns whether the agent's status shows a refusal for any of the given reasons. */
     boolean isRefusing(Reason... reasons);
 
-    /** Returns whether the agent's status lists the config from {@link Fault.Kind#CONFIG} as a dropped change. */
-    boolean reportsDroppedConfig();
+    /** Returns whether the agent's status warns that a forced recovery has discarded changes. */
+    boolean warnsOfDiscardedChanges();
 
     /** Returns whether the agent's journal records its last forced recovery as a success. */
     boolean knowsThatItForced();

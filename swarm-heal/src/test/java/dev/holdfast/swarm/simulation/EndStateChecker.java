@@ -12,7 +12,7 @@ import java.util.Set;
  * Checks the invariants that must hold once a simulated cluster has settled. While faults are active, each Swarm
  * whose agents can act must run its services. After all faults have ended, there must be a single Swarm with a
  * leader and all its managers, and no leftover of a repair, such as a drain or a pin (a temporary placement
- * constraint). Any change that {@code --force-new-cluster} has dropped must have been reported.
+ * constraint). If {@code --force-new-cluster} has discarded a change, an agent must warn of that.
  *
  * <p>Each {@link Violation} is reported with the first {@link Exemption} that applies, if any.
  * The simulation polls {@link #findViolations} while it waits for repairs, so that method only returns violations. In
@@ -109,9 +109,9 @@ final class EndStateChecker {
     }
 
     /**
-     * Tracks whether an agent could record the Swarm config that the operator creates in some scenarios. If a manager
-     * misses that change and later forces a new cluster, the config is dropped, and an agent that recorded it must
-     * report the loss.
+     * Tracks whether an agent could see its quorum work without a manager, after the operator has created the Swarm
+     * config of some scenarios. If that manager later forces a new cluster, the config is discarded, and the agent must
+     * warn of that.
      */
     private void trackConfigVisibility(SimulatedHost host) {
         SimulatedDocker docker = host.docker;
@@ -232,7 +232,7 @@ final class EndStateChecker {
     private void checkDroppedConfig(RaftBranch branch) {
         if (!branch.store.hasConfig() && simulation.raft.branches.stream().anyMatch(other -> other.store.hasConfig())) {
             boolean reported = simulation.hosts.stream()
-                    .anyMatch(host -> host.isAgentRunning() && host.process.agent.reportsDroppedConfig());
+                    .anyMatch(host -> host.isAgentRunning() && host.process.agent.warnsOfDiscardedChanges());
             addViolation(
                     Violation.Kind.CHANGE_DROPPED,
                     "the config is gone",

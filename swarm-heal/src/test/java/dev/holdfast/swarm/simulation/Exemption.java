@@ -43,7 +43,7 @@ enum Exemption {
     NO_WITNESS(70),
     /** A manager is reachable but its agent is not, so that agent may be recovering the Swarm at the same time. */
     AGENT_UNREACHABLE(98),
-    /** No agent with a writable disk had time to record the change before it was dropped. */
+    /** No agent with a writable disk had time to record that the quorum was working without a manager. */
     CHANGE_UNSEEN(9),
     /** The agent or Docker was unavailable after a restart, so it is unknown who started or stopped a container. */
     CONTAINER_UNSEEN(12),
@@ -73,7 +73,7 @@ enum Exemption {
     // The agents reported the problem and left it to the operator.
     /** Docker rejected every attempt at the required operation. */
     GAVE_UP(35),
-    /** An agent's status lists the dropped change. */
+    /** An agent's status warns that changes were discarded. */
     CHANGE_REPORTED(690),
     /** A service has replicas with separate data on several hosts, which no pin can protect. */
     REPLICAS_WITH_DATA(50),

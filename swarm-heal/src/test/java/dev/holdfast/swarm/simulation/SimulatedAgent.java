@@ -8,6 +8,8 @@ import dev.holdfast.swarm.core.config.HealConfig;
 import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.config.SwarmConfig;
 import dev.holdfast.swarm.core.config.Witness;
+import dev.holdfast.swarm.core.finding.FindingCode;
+import dev.holdfast.swarm.core.finding.PartitionFindings;
 import dev.holdfast.swarm.core.force.ForceConditions;
 import dev.holdfast.swarm.core.gate.Gate;
 import dev.holdfast.swarm.core.gate.HeartbeatFactory;
@@ -273,15 +275,10 @@ final class SimulatedAgent implements AgentUnderTest, Peers, ManagerProbe, HealL
     }
 
     @Override
-    public boolean reportsDroppedConfig() {
-        if (latestRound == null) {
-            return false;
-        }
-        // An agent persists the changes that it lost when another host's forced recovery superseded its Raft state.
-        var lostManagers = latestRound.world().persistentState().lostManagers();
-        return lostManagers.superseded().stream()
-                .flatMap(superseded -> superseded.dropped().stream())
-                .anyMatch(change -> change.name().equals(SimulatedDockerApi.CONFIG.name()));
+    public boolean warnsOfDiscardedChanges() {
+        return latestRound != null
+                && PartitionFindings.of(latestRound.world()).stream()
+                        .anyMatch(finding -> finding.code() == FindingCode.FORCED_DESPITE_QUORUM);
     }
 
     @Override

@@ -6,7 +6,6 @@ import dev.holdfast.swarm.api.JoinTokens;
 import dev.holdfast.swarm.api.ServiceGateway;
 import dev.holdfast.swarm.api.SwarmAdministration;
 import dev.holdfast.swarm.api.SwarmAdministration.JoinRequest;
-import dev.holdfast.swarm.api.SwarmAdministration.Spec;
 import dev.holdfast.swarm.api.SwarmGateway;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.Availability;
@@ -16,7 +15,6 @@ import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import dev.holdfast.swarm.core.cluster.DaemonInfo;
 import dev.holdfast.swarm.core.cluster.DataLocation;
 import dev.holdfast.swarm.core.cluster.DockerReplies;
-import dev.holdfast.swarm.core.cluster.DroppedChange;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.ForceRequest;
 import dev.holdfast.swarm.core.cluster.LoadBalancer;
@@ -47,7 +45,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -69,7 +66,7 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
     private static final JoinTokens TOKENS = new JoinTokens(new Secret("worker"), new Secret("manager"));
 
     /** The Swarm config that the operator creates in {@link Fault.Kind#CONFIG}. */
-    static final Spec CONFIG = Spec.of(DroppedChange.Kind.CONFIG, "settings", "1", Optional.of(new Secret("{}")));
+    private static final String CONFIG_NAME = "settings";
 
     private static final int ATTACH_TIMEOUT_SECONDS = 20;
     private static final ApiReply<String> ATTACH_FAILED = new ApiReply.Refused<>(500, "attaching to network failed");
@@ -686,30 +683,10 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
             store.services()
                     .forEach(service -> items.add(new SwarmInventory.Item("service", service.id(), service.id(), "")));
             if (store.hasConfig()) {
-                items.add(new SwarmInventory.Item("config", CONFIG.name(), CONFIG.name(), ""));
+                items.add(new SwarmInventory.Item("config", CONFIG_NAME, CONFIG_NAME, ""));
             }
             return new SwarmInventory(items);
         });
-    }
-
-    /**
-     * Passes the specs to the consumer, and returns the IDs of the healthy nodes. The call takes no simulated time,
-     * because the caller holds a lock and sleeping would block the whole simulation.
-     */
-    @Override
-    public ApiReply<Set<String>> readSpecs(Consumer<Spec> consumer) {
-        if (docker.perceivedLeader().isEmpty()) {
-            return timeout();
-        }
-        consumer.accept(Spec.of(DroppedChange.Kind.SWARM, "default", "1", Optional.empty()));
-        if (docker.replica.hasConfig()) {
-            consumer.accept(CONFIG);
-        }
-        return new ApiReply.Ok<>(docker.replica.nodes().stream()
-                .map(this::toSwarmNode)
-                .filter(SwarmNode::isHealthy)
-                .map(SwarmNode::id)
-                .collect(Collectors.toSet()));
     }
 
     @Override

@@ -89,7 +89,6 @@ public final class ControlCommands {
         commands.put(
                 "heal-now",
                 _ -> HealNow.Outcome.healAndWait(swarm.requireReconciler().healRequests()));
-        commands.putAll(new DroppedHandler(swarm).handlers());
         commands.putAll(new PinHandler(swarm).handlers());
         commands.put("status", _ -> requireStatus(statusService.localReport()));
         commands.put(

@@ -83,9 +83,6 @@ class NewerVersionTest {
                 stateFile(SWARM_HEAL.resolve("memory.json"), PersistentState.class),
                 stateFile(SWARM_HEAL.resolve("memory-initial.json"), PersistentState.class),
                 stateFile(SWARM_HEAL.resolve("join-tokens"), JoinTokens.class),
-                stateFile(
-                        SWARM_HEAL.resolve("kept-specs.json"),
-                        Class.forName("dev.holdfast.swarm.sense.SpecArchive$State")),
                 new Format(SWARM_HEAL.resolve("heal-journal.jsonl"), journal, json -> readJournal(json, 1)),
                 new Format(SWARM_HEAL.resolve("journal-results.jsonl"), journal, json -> readJournal(json, 1)),
                 new Format(SWARM_HEAL.resolve("journal-notes.jsonl"), journal, json -> readJournal(json, 0)));

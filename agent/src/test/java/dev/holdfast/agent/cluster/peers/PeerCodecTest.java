@@ -11,7 +11,6 @@ import dev.holdfast.peer.PeerLimits;
 import dev.holdfast.peer.PeerRefusal;
 import dev.holdfast.swarm.core.cluster.Claimant;
 import dev.holdfast.swarm.core.cluster.DataLocation;
-import dev.holdfast.swarm.core.cluster.DroppedChange;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.OverlayOutcome;
 import dev.holdfast.swarm.core.cluster.PortOutcome;
@@ -253,8 +252,7 @@ class PeerCodecTest {
                 .collect(Collectors.toSet());
         var containers = new Heartbeat.Containers(
                 Optional.of(services.keySet()), Optional.of(services), shared, services.keySet());
-        var change = new DroppedChange(DroppedChange.Kind.SERVICE, name, DroppedChange.ChangeType.CREATED);
-        var superseded = new ForceReport.Superseded(name, true, Optional.of(1000), Collections.nCopies(1000, change));
+        var superseded = new ForceReport.Superseded(name, true, Long.MAX_VALUE);
         var healing = new Heartbeat.Healing(
                 RecoveryPolicy.GUARDED,
                 Optional.of(Action.FORCE),

@@ -2,7 +2,6 @@ package dev.holdfast.agent.cluster.peers;
 
 import dev.holdfast.swarm.core.cluster.Claimant;
 import dev.holdfast.swarm.core.cluster.DataLocation;
-import dev.holdfast.swarm.core.cluster.DroppedChange;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.OverlayOutcome;
 import dev.holdfast.swarm.core.cluster.PortOutcome;
@@ -65,7 +64,6 @@ final class SampleMessages {
                 new PeerRequest.Standing("node-1"),
                 new PeerRequest.Readmit("node-1", "proof"),
                 new PeerRequest.Inventory(),
-                new PeerRequest.Dismiss(),
                 new PeerRequest.Heal(),
                 new PeerRequest.TasksEnd(List.of("task-id")),
                 new PeerRequest.Notes(DOCUMENT),
@@ -122,9 +120,7 @@ final class SampleMessages {
     }
 
     private static Heartbeat.Healing healing() {
-        var change = new DroppedChange(DroppedChange.Kind.SERVICE, "web", DroppedChange.ChangeType.CREATED);
-        var superseded = new ForceReport.Superseded(
-                "cube03", /* quorumHadLeader= */ true, /* droppedCount= */ Optional.of(1), List.of(change));
+        var superseded = new ForceReport.Superseded("cube03", /* quorumHadLeader= */ true, EPOCH_SECOND);
         return new Heartbeat.Healing(
                 RecoveryPolicy.MANUAL,
                 Optional.of(Action.FORCE),

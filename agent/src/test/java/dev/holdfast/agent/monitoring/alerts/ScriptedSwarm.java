@@ -512,7 +512,7 @@ public final class ScriptedSwarm {
                     case Query.ListClaimants _ -> new ApiReply.Ok<>(self.claimants);
                     case Query.CheckStandaloneContainers _ -> List.of();
                     case Query.ListStandaloneContainers _ when !listsStandaloneContainers -> null;
-                    case Query.ListStandaloneContainers _, Query.FindDroppedChanges _ -> new ApiReply.Ok<>(List.of());
+                    case Query.ListStandaloneContainers _ -> new ApiReply.Ok<>(List.of());
                     case Query.InspectDaemon _ ->
                         new ApiReply.Ok<>(new DaemonInfo(Optional.of(self.startedAt.toString()), restartObstacle));
                     case Query.InspectOverlay _ ->

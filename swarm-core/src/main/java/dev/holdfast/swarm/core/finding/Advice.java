@@ -93,10 +93,8 @@ public final class Advice {
             case NO_FAULT_TOLERANCE ->
                 "Run three or five managers, and bring back any that sudo docker node ls lists as Unreachable. If a manager is permanently lost, demote it before you promote a worker.";
             case SPLIT_BRAIN_RISK -> "Repair the network before you deploy or change anything in the Swarm.";
-            case CHANGES_DISCARDED ->
-                "Run sudo holdfast dropped on " + host + " to list the discarded changes, and redeploy them.";
             case FORCED_DESPITE_QUORUM ->
-                "Check that your latest changes to the Swarm are still there, and redeploy any that are missing. Only then clear this warning with sudo holdfast dropped --dismiss, which deletes the saved specs.";
+                "Run holdfast history to see when the managers lost contact, and repeat every change that was made to the Swarm since then. Do not deploy while the status shows a temporary pin.";
             case FORCED_EXTERNALLY ->
                 "Run sudo docker service ls to check that your latest changes are still there. If a script forced the new cluster, remove that command from it.";
             case DOCKER_DOWN ->

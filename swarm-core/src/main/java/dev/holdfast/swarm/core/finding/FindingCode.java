@@ -92,10 +92,8 @@ public enum FindingCode implements LabeledEnum {
     TWO_LEADERS(Severity.ERROR),
     /** A manager across a network partition may force a new cluster, which would discard changes made on this side. */
     SPLIT_BRAIN_RISK(Severity.WARNING),
-    /** A manager forced a new cluster while the other managers still had a quorum (split-brain). */
+    /** A manager forced a new cluster although the other managers had kept a quorum without it (split-brain). */
     FORCED_DESPITE_QUORUM(Severity.WARNING),
-    /** After a forced recovery, Docker discarded changes that the other managers had made to the Swarm. */
-    CHANGES_DISCARDED(Severity.ERROR),
 
     /** Docker is stopped or does not respond, or the agent lacks permission to use its socket. */
     DOCKER_DOWN(Severity.ERROR),

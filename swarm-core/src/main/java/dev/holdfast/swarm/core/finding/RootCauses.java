@@ -2,7 +2,6 @@ package dev.holdfast.swarm.core.finding;
 
 import static dev.holdfast.swarm.core.finding.FindingCode.ADVERTISEMENTS_REJECTED;
 import static dev.holdfast.swarm.core.finding.FindingCode.ADVERTISEMENTS_REWRITTEN;
-import static dev.holdfast.swarm.core.finding.FindingCode.CHANGES_DISCARDED;
 import static dev.holdfast.swarm.core.finding.FindingCode.CHECK_PENDING;
 import static dev.holdfast.swarm.core.finding.FindingCode.DATA_HOST_UNAVAILABLE;
 import static dev.holdfast.swarm.core.finding.FindingCode.DOCKER_DOWN;
@@ -166,7 +165,7 @@ public final class RootCauses {
             new Link(HOST_FAILURES, Match.SAME_SUBJECT, LOST_HOST_SYMPTOMS),
             new Link(Set.of(NODE_NOT_REMOVED), Match.SAME_SUBJECT, NO_FAULT_TOLERANCE),
             // A manual --force-new-cluster is listed under the damage that it has done.
-            new Link(Set.of(CHANGES_DISCARDED, FORCED_DESPITE_QUORUM), Match.ALWAYS, FORCED_EXTERNALLY),
+            new Link(Set.of(FORCED_DESPITE_QUORUM), Match.ALWAYS, FORCED_EXTERNALLY),
             new Link(Set.of(FORCED_EXTERNALLY), Match.ALWAYS, NO_FAULT_TOLERANCE),
             // Services.
             new Link(Set.of(FIREWALL_DROPS, LARGE_PACKETS_LOST), Match.ALWAYS, OVERLAY_PACKETS_LOST),

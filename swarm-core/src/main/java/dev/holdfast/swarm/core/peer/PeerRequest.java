@@ -67,9 +67,6 @@ public sealed interface PeerRequest {
     /** Requests the user-created objects of the peer's Swarm. The reply is {@link PeerReply.Inventory}. */
     record Inventory() implements PeerRequest {}
 
-    /** Announces that an operator has dismissed the list of changes that a forced new cluster dropped. */
-    record Dismiss() implements PeerRequest {}
-
     /**
      * Authorizes the peer, which has newer Raft state, to recover the Swarm for the next 15 seconds as if it were the
      * VRRP MASTER.

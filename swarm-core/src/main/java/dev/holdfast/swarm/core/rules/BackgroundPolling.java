@@ -77,7 +77,6 @@ public final class BackgroundPolling {
         requests.addAll(NodeHolds.pollRequests(world));
         requests.addAll(ServiceCheckSchedule.pollRequests(world));
         requests.addAll(ForceEvidence.backgroundPollRequests(world));
-        requests.addAll(world.persistentState().lostManagers().pollRequests(world));
         requests.addAll(world.transientState().partition().pollRequests(world));
         return requests;
     }

@@ -1,6 +1,5 @@
 package dev.holdfast.swarm.core.world;
 
-import dev.holdfast.swarm.core.cluster.DroppedChange;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
@@ -8,7 +7,6 @@ import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.peer.ForceReport;
 import dev.holdfast.swarm.core.peer.ForceReport.Superseded;
 import dev.holdfast.swarm.core.peer.Heartbeat;
-import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.plan.Action;
 import java.time.Duration;
 import java.time.Instant;
@@ -23,40 +21,33 @@ import java.util.stream.Stream;
  *
  * <p>A lost manager may still be running behind a network partition, and may force a new cluster there. When it
  * reconnects, Docker silently evicts the other managers from Raft and replaces their state with its own. Their state is
- * then <em>superseded</em>: all changes that they made in the meantime are dropped. This record is part of the
+ * then <em>superseded</em>: all changes that they made in the meantime are discarded. This record is part of the
  * {@link PersistentState}.
  *
  * <p>The record goes through these steps:
  *
  * <ol>
  *   <li>The leader lists a manager as unreachable, which adds it to {@code lost}. From then on,
- *       {@link #droppedChangesQuery} archives changes to the Swarm, and {@code hadLeaderUntil} advances.
+ *       {@code hadLeaderUntil} advances.
  *   <li>Usually the manager just returns, and leaves {@code lost} after {@link #RETURN_GRACE}.
  *   <li>If it has forced a new cluster, its agent reports that, or this node is {@code evicted}. Once this node has a
  *       leader again, {@code lost} is cleared and {@code superseded} holds a notice for the operator.
- *   <li>The query fills the notice with the dropped changes. The notice ends when the operator has redeployed or
- *       dismissed them.
+ *   <li>The notice expires after a day.
  * </ol>
  *
- * @param clusterId the cluster that the managers belong to
  * @param lost the managers that are currently lost, in the order in which they were lost
  * @param hadLeaderUntil the time until which this node's quorum kept its leader after the loss, rounded up
  * @param evicted whether this node has turned into a worker while a manager was lost
  * @param evictedWithLeader whether it had a leader right before that
- * @param forceNoticedAt when the latest forced recovery was detected; identifies the set of changes that it dropped
- * @param superseded the forced recovery that superseded this node's state, until all dropped changes are redeployed or
- *     dismissed
+ * @param superseded the recent forced recovery that superseded this node's state
  */
 public record LostManagers(
-        Optional<String> clusterId,
         List<LostManager> lost,
         Instant hadLeaderUntil,
         boolean evicted,
         boolean evictedWithLeader,
-        Optional<Instant> forceNoticedAt,
         Optional<Superseded> superseded) {
-    static final LostManagers INITIAL = new LostManagers(
-            Optional.empty(), List.of(), Instant.EPOCH, false, false, Optional.empty(), Optional.empty());
+    static final LostManagers INITIAL = new LostManagers(List.of(), Instant.EPOCH, false, false, Optional.empty());
 
     /**
      * How long a manager must be healthy again to count as returned. By then its agent has reported any forced
@@ -75,12 +66,6 @@ public record LostManagers(
      */
     private static final Duration EVICTION_WINDOW = Duration.ofSeconds(45);
 
-    private static final Duration ACTIVE_POLL_INTERVAL = Duration.ofSeconds(30);
-    /** This interval can be long, because Docker events also trigger the query. */
-    private static final Duration IDLE_POLL_INTERVAL = Duration.ofMinutes(5);
-    /** A Swarm with fewer managers cannot lose one and keep its quorum. */
-    private static final int MIN_FAULT_TOLERANT_MANAGERS = 3;
-
     /**
      * A lost manager.
      *
@@ -94,25 +79,6 @@ public record LostManagers(
 
     /** A peer's own latest forced recovery, which may or may not affect this node. */
     private record ReportedForce(Heartbeat report, long secondsAgo) {}
-
-    /** Requests the query that archives spec changes and finds the dropped ones, if this cluster needs it. */
-    public List<PollRequest> pollRequests(World world) {
-        boolean nothingToTrack =
-                world.managers().size() < MIN_FAULT_TOLERANT_MANAGERS && lost.isEmpty() && forceNoticedAt.isEmpty();
-        if (!world.hasLeader() || nothingToTrack) {
-            return List.of();
-        }
-        // Poll slowly if there is no notice to update, no manager is lost, and the last query has succeeded.
-        boolean idle = superseded.isEmpty()
-                && lost.isEmpty()
-                && world.successfulResult(droppedChangesQuery()).isPresent();
-        return List.of(new PollRequest(droppedChangesQuery(), idle ? IDLE_POLL_INTERVAL : ACTIVE_POLL_INTERVAL));
-    }
-
-    public Query.FindDroppedChanges droppedChangesQuery() {
-        return new Query.FindDroppedChanges(
-                clusterId, lost.stream().map(LostManager::id).toList(), forceNoticedAt, superseded.isPresent());
-    }
 
     /** Returns the information about past forced recoveries that this agent reports to its peers. */
     public ForceReport forceReport(World world, boolean recovering) {
@@ -141,13 +107,6 @@ public record LostManagers(
     }
 
     LostManagers update(Observation.QueryCompleted<?> completed, SwarmSnapshot snapshot, World world) {
-        if (superseded.isPresent() && isDismissalRequested(world)) {
-            return withSuperseded(Optional.empty());
-        }
-        if (superseded.isPresent() && completed.query().equals(droppedChangesQuery())) {
-            Optional<List<DroppedChange>> dropped = world.successfulResult(droppedChangesQuery());
-            return dropped.isPresent() ? withDroppedChanges(superseded.get(), dropped.get()) : this;
-        }
         if (!(completed.query() instanceof Query.PollDocker)) {
             return this;
         }
@@ -155,37 +114,15 @@ public record LostManagers(
         if (snapshot.state() == SwarmState.WORKER && !lost.isEmpty() && !evicted) {
             boolean hadLeader = world.docker().lastLeaderId().isPresent()
                     && world.docker().leaderSeenAt().isYoungerThan(EVICTION_WINDOW, world.now());
-            return new LostManagers(clusterId, lost, hadLeaderUntil, true, hadLeader, forceNoticedAt, superseded);
+            return new LostManagers(lost, hadLeaderUntil, true, hadLeader, superseded);
         }
         if (snapshot.state() == SwarmState.HAS_LEADER && snapshot.cluster().isPresent()) {
-            return updateWithLeader(snapshot.cluster().get().id(), snapshot, world);
+            return updateWithLeader(snapshot, world);
         }
         return this;
     }
 
-    private static boolean isDismissalRequested(World world) {
-        return world.responsibilities().peerRequests().stream()
-                .anyMatch(received -> received.value().request() instanceof PeerRequest.Dismiss);
-    }
-
-    private LostManagers withSuperseded(Optional<Superseded> latest) {
-        return new LostManagers(clusterId, lost, hadLeaderUntil, evicted, evictedWithLeader, forceNoticedAt, latest);
-    }
-
-    /** Puts the changes that are still not redeployed into the notice, or ends the notice if there are none. */
-    private LostManagers withDroppedChanges(Superseded previous, List<DroppedChange> dropped) {
-        // A working quorum may have made changes that the archive missed. So if no dropped change was ever found,
-        // the notice stays until an operator dismisses it.
-        boolean needsDismissal =
-                previous.quorumHadLeader() && previous.dropped().isEmpty();
-        if (dropped.isEmpty() && !needsDismissal) {
-            return withSuperseded(Optional.empty());
-        }
-        return withSuperseded(Optional.of(
-                new Superseded(previous.forcedBy(), previous.quorumHadLeader(), Optional.of(dropped.size()), dropped)));
-    }
-
-    private LostManagers updateWithLeader(String cluster, SwarmSnapshot snapshot, World world) {
+    private LostManagers updateWithLeader(SwarmSnapshot snapshot, World world) {
         Instant now = world.now().wall();
         List<LostManager> returned = lost.stream()
                 .filter(manager ->
@@ -195,28 +132,31 @@ public record LostManagers(
             Optional<DetectedForce> force =
                     findReportedForce(returned, snapshot, world).or(() -> inferForce(snapshot, world));
             if (force.isPresent()) {
-                return supersededBy(force.get(), cluster, now);
+                Optional<Superseded> notice = createNotice(force.get(), now).or(() -> superseded);
+                return new LostManagers(List.of(), hadLeaderUntil, false, false, notice);
             }
         }
         List<LostManager> stillLost = findLostManagers(snapshot, world);
         // Once a lost manager is back, the current leader may stem from its forced recovery, and proves nothing about
         // the old quorum.
         Instant leaderUntil = returned.isEmpty() ? estimateLeaderUntil(stillLost, now) : hadLeaderUntil;
-        return new LostManagers(Optional.of(cluster), stillLost, leaderUntil, false, false, forceNoticedAt, superseded);
+        Optional<Superseded> recentNotice = superseded.filter(notice -> notice.isRecent(now));
+        return new LostManagers(stillLost, leaderUntil, false, false, recentNotice);
     }
 
     /**
-     * Creates the notice, which records whether this node's quorum still had a leader at the time of the forced
-     * recovery.
+     * Creates the notice for a forced recovery. Returns empty if this node's quorum failed at about the time at which
+     * it lost the manager, for example because of a broken switch, since it then had no time to make changes.
      */
-    private LostManagers supersededBy(DetectedForce force, String cluster, Instant now) {
-        boolean hadLeaderAtThisForce = evictedWithLeader || force.at().isBefore(hadLeaderUntil);
-        boolean hadLeaderAtEarlierForce =
-                superseded.isPresent() && superseded.get().quorumHadLeader();
-        Superseded notice = new Superseded(
-                force.manager().host(), hadLeaderAtThisForce || hadLeaderAtEarlierForce, Optional.empty(), List.of());
-        return new LostManagers(
-                Optional.of(cluster), List.of(), hadLeaderUntil, false, false, Optional.of(now), Optional.of(notice));
+    private Optional<Superseded> createNotice(DetectedForce force, Instant now) {
+        boolean hadLeaderAtForce = evictedWithLeader || force.at().isBefore(hadLeaderUntil);
+        // The loss itself sets hadLeaderUntil one step ahead. A second step shows that the leader outlasted the first.
+        Instant secondStep = force.manager().since().plus(MIN_LEADER_ESTIMATE_STEP.multipliedBy(2));
+        boolean keptWorking = hadLeaderUntil.isAfter(secondStep);
+        if (!hadLeaderAtForce && !keptWorking) {
+            return Optional.empty();
+        }
+        return Optional.of(new Superseded(force.manager().host(), hadLeaderAtForce, now.getEpochSecond()));
     }
 
     private List<LostManager> findLostManagers(SwarmSnapshot snapshot, World world) {

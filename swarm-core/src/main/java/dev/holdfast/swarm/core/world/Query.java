@@ -4,7 +4,6 @@ import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.CheckResult;
 import dev.holdfast.swarm.core.cluster.Claimant;
 import dev.holdfast.swarm.core.cluster.DaemonInfo;
-import dev.holdfast.swarm.core.cluster.DroppedChange;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.NodeSetup;
 import dev.holdfast.swarm.core.cluster.Overlay;
@@ -63,7 +62,6 @@ public sealed interface Query<T> {
                 event == EventType.DAEMON || event == EventType.CONTAINER;
             case GetLocalFacts _, ListStandaloneContainers _, InspectDaemon _, ListDownLinks _ ->
                 event == EventType.DAEMON;
-            case FindDroppedChanges _ -> event == EventType.SERVICE || event == EventType.NODE;
             case ListOverlayNetworks _ -> event == EventType.SERVICE;
             default -> false;
         };
@@ -79,7 +77,6 @@ public sealed interface Query<T> {
                     ListGossipPeers _,
                     CheckStandaloneContainers _,
                     ListOverlayNetworks _,
-                    FindDroppedChanges _,
                     ListSwarmObjects _,
                     InspectDaemon _,
                     SyncJoinTokens _ -> true;
@@ -202,21 +199,6 @@ public sealed interface Query<T> {
      * a forced recovery.
      */
     record ProbeManagerDirectly(Endpoint manager) implements Query<ProbeOutcome> {}
-
-    /**
-     * Finds the spec changes that a forced recovery on another manager has dropped. As a side effect, the sensor
-     * archives the changes that a future forced recovery could drop. Requires a leader.
-     *
-     * @param lostManagerIds the node ids of the managers that are currently lost
-     * @param forceNoticedAt when the latest forced recovery was detected, which identifies that forced recovery
-     * @param unresolved false once the dropped changes have been redeployed or dismissed
-     */
-    record FindDroppedChanges(
-            Optional<String> clusterId,
-            List<String> lostManagerIds,
-            Optional<Instant> forceNoticedAt,
-            boolean unresolved)
-            implements Query<ApiReply<List<DroppedChange>>> {}
 
     /** Lists the objects that users have created in the Swarm. Requires a leader. */
     record ListSwarmObjects() implements Query<ApiReply<SwarmInventory>> {}

@@ -1,6 +1,5 @@
 package dev.holdfast.swarm.core.finding;
 
-import static dev.holdfast.swarm.core.finding.FindingCode.CHANGES_DISCARDED;
 import static dev.holdfast.swarm.core.finding.FindingCode.DATA_HOST_UNAVAILABLE;
 import static dev.holdfast.swarm.core.finding.FindingCode.DATA_LEFT_BEHIND;
 import static dev.holdfast.swarm.core.finding.FindingCode.DOCKER_DOWN;
@@ -179,10 +178,6 @@ class RootCausesTest {
                                 reportedBy("a", FORCED_DESPITE_QUORUM, "swarm"),
                                 reportedBy("a", NO_FAULT_TOLERANCE, "swarm")),
                         List.of(new Root("forced-despite-quorum/swarm", /* effects= */ 2))),
-                Arguments.of(
-                        "a manual forced recovery has discarded changes",
-                        List.of(reportedBy("a", FORCED_EXTERNALLY, "b"), reportedBy("a", CHANGES_DISCARDED, "swarm")),
-                        List.of(new Root("changes-discarded/swarm", /* effects= */ 1))),
                 Arguments.of(
                         "a node fails after a manual forced recovery",
                         List.of(

@@ -7,15 +7,10 @@ import static dev.holdfast.swarm.core.NodeBuilder.unreachable;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.core.WorldBuilder;
-import dev.holdfast.swarm.core.cluster.ApiReply;
-import dev.holdfast.swarm.core.cluster.DroppedChange;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.PartitionFindings;
 import dev.holdfast.swarm.core.gate.HeartbeatFactory;
-import dev.holdfast.swarm.core.peer.PeerRequest;
-import dev.holdfast.swarm.core.world.Observation;
-import dev.holdfast.swarm.core.world.Query;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -27,8 +22,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 /**
  * Tests the warning after a working quorum was <em>superseded</em>: managers m1 (this host) and m2 lose contact with m3
  * and keep their leader. If m3 meanwhile forces a new cluster and then returns, Docker silently replaces their Raft
- * state with that of m3, which drops their changes. An agent's epoch counts the forced recoveries in the history of its
- * Raft state.
+ * state with that of m3, which discards their changes. An agent's epoch counts the forced recoveries in the history of
+ * its Raft state.
  *
  * <p>Each test starts at the moment when m3 is lost, after the agent has run for a minute in a healthy cluster.
  */
@@ -41,17 +36,14 @@ class SupersededQuorumTest {
     private static final int LONG_BEFORE_LOSS = 9000;
     private static final long OLD_EPOCH = 0;
     private static final long NEW_EPOCH = 1;
-    private static final List<DroppedChange> DROPPED_SECRET =
-            List.of(new DroppedChange(DroppedChange.Kind.SECRET, "key", DroppedChange.ChangeType.CREATED));
 
-    /** The start of the warning, as a regular expression. */
-    private static final String SUPERSEDED = "The Swarm had a split-brain";
-
+    private static final String SPLIT_BRAIN =
+            "The Swarm had a split-brain. host3 forced a new cluster while the other managers still had a leader. Docker has discarded any changes that were made on their side while host3 was unreachable. This warning expires after a day.";
+    private static final String OUTDATED_STATE =
+            "The Swarm was recovered from an outdated state. host3 forced a new cluster after the other managers had kept working without it. Docker has discarded any changes that were made on their side while host3 was unreachable. This warning expires after a day.";
     private static final String NO_WARNING = "";
 
-    private List<DroppedChange> dropped = List.of();
-    private final WorldBuilder builder = new WorldBuilder()
-            .addSensor(query -> query instanceof Query.FindDroppedChanges ? new ApiReply.Ok<>(dropped) : null);
+    private final WorldBuilder builder = new WorldBuilder();
 
     @BeforeEach
     void loseM3() {
@@ -89,66 +81,50 @@ class SupersededQuorumTest {
     }
 
     /** Asserts the warning on this host, again after a restart of the agent, and on a worker that gets its report. */
-    private void assertWarningEverywhere(String expectedPattern) {
-        assertThat(findingsText(builder)).matches(expectedPattern);
-        assertThat(findingsText(builder.restartAgent().runSeconds(60))).matches(expectedPattern);
+    private void assertWarningEverywhere(String expected) {
+        assertThat(findingsText(builder)).isEqualTo(expected);
+        assertThat(findingsText(builder.restartAgent().runSeconds(60))).isEqualTo(expected);
         assertThat(builder.world().persistentState().lostManagers().lost()).isEmpty();
         WorldBuilder worker = new WorldBuilder()
                 .withDocker(SwarmState.WORKER)
                 .receiveReports(HeartbeatFactory.create("a1", builder.world()));
-        assertThat(findingsText(worker)).matches(expectedPattern);
+        assertThat(findingsText(worker)).isEqualTo(expected);
     }
 
     @Test
-    void warnsEvenIfNoChangeWasDropped() {
+    void warnsIfQuorumStillHadLeader() {
         builder.runSeconds(WORKING_SECONDS);
         reuniteAfterForceByM3(/* secondsAgo= */ 40);
-        assertWarningEverywhere(
-                SUPERSEDED + ". host3 .* Holdfast found no missing changes, but its record can be incomplete.");
-    }
-
-    @Test
-    void namesDroppedChanges() {
-        dropped = DROPPED_SECRET;
-        builder.runSeconds(WORKING_SECONDS);
-        reuniteAfterForceByM3(/* secondsAgo= */ 40);
-        assertWarningEverywhere(
-                "A forced recovery .* host3 forced a new cluster while the other managers still had a leader.* discarded these changes: secret key \\(created\\).");
+        assertWarningEverywhere(SPLIT_BRAIN);
     }
 
     @Test
     void warnsIfQuorumWasPoweredOffOnlyAfterForce() {
         workThenPowerOff(WORKING_SECONDS, OFF_SECONDS);
         reuniteAfterForceByM3(/* secondsAgo= */ OFF_SECONDS + 40);
-        assertWarningEverywhere(SUPERSEDED + ".*");
+        assertWarningEverywhere(SPLIT_BRAIN);
     }
 
     @Test
     void warnsIfAgentFirstStartedAfterForce() {
         builder.runSeconds(WORKING_SECONDS);
         reuniteAfterForceByM3(/* secondsAgo= */ WORKING_SECONDS + 100);
-        assertWarningEverywhere(SUPERSEDED + ".*");
+        assertWarningEverywhere(SPLIT_BRAIN);
     }
 
     @ParameterizedTest
     @CsvSource(textBlock = """
-            # seconds working, then seconds powered off, seconds since the force
-            100, 900, 500
-              2, 100,  65
+            # seconds working, then seconds powered off, seconds since the force, warning
+            100, 900, 500, true
+             25, 900, 500, true
+             15, 100,  65, false
+              2, 100,  65, false
             """)
-    void doesNotWarnIfQuorumWasPoweredOffBeforeForce(int workingSeconds, int offSeconds, int secondsSinceForce) {
+    void warnsAfterQuorumWasPoweredOffOnlyIfItHadTimeToMakeChanges(
+            int workingSeconds, int offSeconds, int secondsSinceForce, boolean warns) {
         workThenPowerOff(workingSeconds, offSeconds);
         reuniteAfterForceByM3(secondsSinceForce);
-        assertWarningEverywhere(NO_WARNING);
-    }
-
-    @Test
-    void namesDroppedChangesEvenIfQuorumWasPoweredOffBeforeForce() {
-        dropped = DROPPED_SECRET;
-        workThenPowerOff(WORKING_SECONDS, OFF_SECONDS);
-        reuniteAfterForceByM3(/* secondsAgo= */ 500);
-        assertWarningEverywhere(
-                "A forced recovery discarded changes to the Swarm. host3 forced a new cluster from outdated.* secret key.*");
+        assertWarningEverywhere(warns ? OUTDATED_STATE : NO_WARNING);
     }
 
     @Test
@@ -175,30 +151,39 @@ class SupersededQuorumTest {
     }
 
     @Test
-    void detectsForceWithoutAgentReportAndWarnsUntilDismissed() {
+    void detectsForceWithoutHeartbeat() {
         builder.runSeconds(WORKING_SECONDS);
         // No agent reports the forced recovery, but its traces show: m1 is evicted from Raft for a while, and m2 still
         // is.
         builder.withDocker(SwarmState.WORKER).runSeconds(20);
         builder.restartAgent().withLeader(manager(1), outsideRaft(2), leader(3));
-        assertThat(findingsText(builder.runSeconds(600))).startsWith(SUPERSEDED);
-
-        // An operator dismisses the warning on host 2.
-        builder.apply(new Observation.PeerRequested("a2", new PeerRequest.Dismiss()));
-        assertThat(findingsText(builder)).isEmpty();
-        assertThat(findingsText(builder.restartAgent())).isEmpty();
+        assertThat(findingsText(builder.runSeconds(600))).isEqualTo(SPLIT_BRAIN);
     }
 
     @Test
-    void clearsWarningOnceDroppedChangesAreRedeployed() {
-        dropped = DROPPED_SECRET;
+    void warnsIfReportOfForceArrivesAfterManagersHaveReunited() {
         builder.runSeconds(WORKING_SECONDS);
-        // The managers reunite, and the report of the forced recovery arrives a little later.
         builder.withLeader(manager(1), manager(2), leader(3)).runSeconds(20);
         builder.receiveReports(report(3, NEW_EPOCH).forcedSecondsAgo(60).build());
-        assertThat(findingsText(builder)).contains("secret key");
-        dropped = List.of();
-        assertThat(findingsText(builder)).isEmpty();
+        assertThat(findingsText(builder)).isEqualTo(SPLIT_BRAIN);
+    }
+
+    @Test
+    void warningExpiresAfterOneDayEvenIfReportingHostIsGone() {
+        builder.runSeconds(WORKING_SECONDS);
+        reuniteAfterForceByM3(/* secondsAgo= */ 40);
+        WorldBuilder worker = new WorldBuilder()
+                .withDocker(SwarmState.WORKER)
+                .receiveReports(
+                        HeartbeatFactory.create("a1", builder.runSeconds(1).world()))
+                .stopReports("a1");
+
+        for (WorldBuilder host : List.of(builder, worker)) {
+            assertThat(findingsText(host.advanceClock(Duration.ofHours(23)))).isEqualTo(SPLIT_BRAIN);
+            assertThat(findingsText(host.advanceClock(Duration.ofHours(2)))).isEmpty();
+        }
+        assertThat(builder.world().persistentState().lostManagers().superseded())
+                .isEmpty();
     }
 
     @Test
@@ -212,6 +197,6 @@ class SupersededQuorumTest {
         // Then m1 is evicted from Raft, and returns with the forced state. By now m3 is gone again.
         builder.withDocker(SwarmState.WORKER).stopReports("a3").runSeconds(20);
         builder.withLeader(manager(1), leader(2), unreachable(3));
-        assertThat(findingsText(builder)).startsWith(SUPERSEDED + ". host3");
+        assertThat(findingsText(builder)).isEqualTo(SPLIT_BRAIN);
     }
 }
