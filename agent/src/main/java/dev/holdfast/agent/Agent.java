@@ -129,15 +129,6 @@ public final class Agent {
     /** How long all hooks together may run when the agent stops. */
     private static final Duration STOP_HOOKS_TIMEOUT = Duration.ofSeconds(5);
 
-    /**
-     * The number of simulated failovers ("rehearsals") in a warm-up that has to finish before VRRP starts. {@link
-     * VrrpEngine#REHEARSALS_TO_COMPILE} of them make the JIT compiler start on the failover code, and the rest give it
-     * time to finish.
-     */
-    private static final int FULL_WARM_UP_ITERATIONS = 4 * VrrpEngine.REHEARSALS_TO_COMPILE;
-
-    /** How long a non-urgent warm-up is postponed, so that a slow host can first connect to the other agents. */
-    private static final Duration WARM_UP_DELAY = Duration.ofSeconds(30);
 
     private final ConfigWatcher configWatcher;
     private final ContainerWatch container = new ContainerWatch();
@@ -326,45 +317,16 @@ public final class Agent {
         applySwarmAndPeers(config);
         container.start(scheduler, () -> config, stateDir);
         history.start(monitor::resume);
-        monitor.start(scheduler, this::hasHighAdvertisementRate);
+        monitor.start(scheduler);
         startHostChecks(loaded);
-        configWatcher.start(scheduler, Path.of(loaded.positions().file()), this::hasHighAdvertisementRate);
+        configWatcher.start(scheduler, Path.of(loaded.positions().file()));
     }
 
-    /**
-     * Returns whether the instances send so many advertisements per second that interpreted code or a garbage
-     * collection could delay them. If so, the agent warms up before it starts VRRP, and reduces its background work.
-     */
-    private boolean hasHighAdvertisementRate() {
-        return config.vrrp().isBusy();
-    }
-
-    /**
-     * Starts the VRRP instances and their trackers (health checks). It also warms up the JVM: {@link
-     * VrrpEngineApi#rehearse} simulates failovers, so that the first real one runs code that is already loaded and
-     * compiled.
-     */
+    /** Starts the VRRP instances and their trackers (health checks). */
     private void startVrrp() {
         applyRealTime(config.vrrp().realTime());
-        // At high advertisement rates, interpreted code misses its deadlines, so the warm-up has to finish first.
-        boolean warmUpFirst = hasHighAdvertisementRate();
-        if (warmUpFirst) {
-            engine.rehearse(FULL_WARM_UP_ITERATIONS);
-        }
         cluster.apply(config, START_TIMEOUT);
         running = true;
-        if (!warmUpFirst) {
-            // Without a warm-up, a failover takes a few milliseconds longer. That matters only if an advertisement
-            // interval is below one second. Otherwise, postpone the warm-up so that the agent can connect to its peers
-            // first.
-            boolean subSecondInterval = config.vrrp().specs().stream()
-                    .anyMatch(spec -> spec.advertisementInterval().toSeconds() == 0);
-            CompletableFuture.delayedExecutor(
-                            subSecondInterval ? 0 : WARM_UP_DELAY.toSeconds(),
-                            TimeUnit.SECONDS,
-                            Thread.ofPlatform().daemon().name("rehearsal")::start)
-                    .execute(() -> engine.rehearse(VrrpEngine.REHEARSALS_TO_COMPILE));
-        }
         trackers.apply(config.vrrp());
     }
 

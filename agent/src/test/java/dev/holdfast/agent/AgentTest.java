@@ -122,23 +122,6 @@ class AgentTest {
         assertThat(status.toString()).doesNotContain("s3cret");
     }
 
-    /** Interpreted code cannot keep up with 60 instances at 10 ms, and late advertisements would cause a failover. */
-    @Test
-    void warmsUpBeforeStartingManyFastInstances() throws Exception {
-        assertThat(engine.get().warmedUpBeforeApply).isFalse();
-        agent.stop();
-        Files.writeString(
-                configFile,
-                "holdfast { http.listen = \"%s:%d\", swarm.enabled = false, vrrp.version = 3 }\n"
-                                .formatted(HTTP_HOST, port)
-                        + IntStream.rangeClosed(1, 60).mapToObj("""
-                                holdfast.vrrp.instances.VI_%1$d {
-                                  interface = eth0, virtual-router-id = %1$d, advert-interval = 10ms, addresses = [10.0.0.%1$d]
-                                }
-                                """::formatted).collect(Collectors.joining()));
-        agent = launch(directory.resolve("run"));
-        assertThat(engine.get().warmedUpBeforeApply).isTrue();
-    }
 
     @Test
     void publishesSyncGroupTransitionToHooksAndStatus() throws Exception {

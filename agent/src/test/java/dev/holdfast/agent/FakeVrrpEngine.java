@@ -47,7 +47,6 @@ final class FakeVrrpEngine implements VrrpEngineApi {
     final Map<String, EffectivePriority> trackedPriorities = new ConcurrentHashMap<>();
     volatile boolean stopped;
     volatile boolean realTime;
-    volatile boolean warmedUpBeforeApply;
 
     private final EngineListener listener;
     private final Map<RouterId, VrrpState> states = new ConcurrentHashMap<>();
@@ -183,10 +182,6 @@ final class FakeVrrpEngine implements VrrpEngineApi {
         return CompletableFuture.completedFuture(null);
     }
 
-    @Override
-    public void rehearse(int failovers) {
-        warmedUpBeforeApply |= specs.isEmpty();
-    }
 
     @Override
     public CompletableFuture<Void> leave(Duration limit) {

@@ -36,11 +36,6 @@ public record VrrpConfig(
         Set<String> nodes,
         boolean scriptsMayForce,
         Map<String, LinkDelay> linkDelays) {
-    /**
-     * Above this many advertisements (VRRP's heartbeat packets) per second, the JVM needs a warm-up. Without one, a
-     * takeover of hundreds of instances is so slow that the other hosts time out the first instances again.
-     */
-    private static final long BUSY_ADVERTISEMENT_RATE = 5000;
 
     /**
      * Above this many advertisements per second, {@link #startupSkew} is added to the startup delay. One instance never exceeds
@@ -77,10 +72,6 @@ public record VrrpConfig(
                 linkDelays);
     }
 
-    /** Returns whether the instances send so many advertisements per second that the JVM needs a warm-up. */
-    public boolean isBusy() {
-        return advertisementsPerSecond() > BUSY_ADVERTISEMENT_RATE;
-    }
 
     private long advertisementsPerSecond() {
         return instances.stream()

@@ -51,20 +51,15 @@ public final class ConfigWatcher {
         return fault;
     }
 
-    /**
-     * Starts polling, unless the file is a pipe, which can be read only once.
-     *
-     * @param busy returns true while the VRRP packet rate is so high that garbage collection could delay packets; an
-     *     unchanged file is not revalidated then
-     */
-    public void start(Scheduler scheduler, Path file, BooleanSupplier busy) {
+    /** Starts polling, unless the file is a pipe, which can be read only once. */
+    public void start(Scheduler scheduler, Path file) {
         if (Files.isRegularFile(file)) {
             lastModified = file.toFile().lastModified();
-            scheduler.every("config-watch", () -> POLL_INTERVAL, () -> poll(file, busy));
+            scheduler.every("config-watch", () -> POLL_INTERVAL, () -> poll(file));
         }
     }
 
-    private void poll(Path file, BooleanSupplier busy) {
+    private void poll(Path file) {
         long modified = file.toFile().lastModified();
         if (modified != lastModified) {
             lastModified = modified;
@@ -72,8 +67,7 @@ public final class ConfigWatcher {
             return;
         }
         unchangedPolls++;
-        boolean revalidationDue = unchangedPolls % POLLS_PER_REVALIDATION == 0;
-        if (revalidationDue && !busy.getAsBoolean()) {
+        if (unchangedPolls % POLLS_PER_REVALIDATION == 0) {
             validate();
         }
     }

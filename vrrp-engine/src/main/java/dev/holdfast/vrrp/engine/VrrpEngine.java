@@ -33,10 +33,7 @@ import org.slf4j.LoggerFactory;
  * future fails with an {@link EngineException} or an {@link IllegalArgumentException} with a message for the operator.
  */
 public class VrrpEngine implements AutoCloseable {
-    /** More than the 200 calls after which the virtual machine compiles (its Tier3InvocationThreshold). */
-    public static final int REHEARSALS_TO_COMPILE = 250;
 
-    private static final Logger LOG = LoggerFactory.getLogger(VrrpEngine.class);
     private static final long CLOSE_LIMIT_SECONDS = 10;
 
     private final EngineLoop loop;
@@ -114,20 +111,6 @@ public class VrrpEngine implements AutoCloseable {
         return run(() -> manager.limitAnnouncements(framesPerSecond));
     }
 
-    /**
-     * Runs dummy failovers on a link that does not exist, so that the code is loaded, compiled and in memory. It runs on
-     * the calling thread. A refused system call ends it without harm.
-     *
-     * @param failovers how many, usually {@link #REHEARSALS_TO_COMPILE}
-     */
-    public void rehearse(int failovers) {
-        try {
-            TakeOverWarmUp.run(failovers);
-
-        } catch (SystemCallException e) {
-            LOG.debug("Skipping the warm-up: {}", e.getMessage());
-        }
-    }
 
     /** Every instance as it is now, in the order of the configuration. */
     public CompletableFuture<List<InstanceStatus>> status() {

@@ -54,8 +54,6 @@ public interface VrrpEngineApi {
     /** Lets an instance preempt again after {@link #handOver}. */
     CompletableFuture<Void> standForElection(String instance);
 
-    /** Warms up the JVM by simulating this many failovers, so that a real one runs compiled code. */
-    void rehearse(int failovers);
 
     /** Hands over all VIPs, and then stops. */
     CompletableFuture<Void> leave(Duration timeout);

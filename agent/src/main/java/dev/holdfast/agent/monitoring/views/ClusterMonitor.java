@@ -35,8 +35,8 @@ public final class ClusterMonitor {
 
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(5);
 
-    /** The poll interval under heavy VRRP load, when garbage collection could delay advertisements. */
-    private static final Duration BUSY_POLL_INTERVAL = Duration.ofMinutes(1);
+    /** The age at which the result of the last poll is discarded, because polls must be failing. */
+    private static final Duration MAX_RESULT_AGE = Duration.ofMinutes(2);
 
     /** The time between polls of the other hosts while all hosts are reporting and there are no errors. */
     private static final Duration MAX_AGE_WHILE_HEALTHY = Duration.ofSeconds(19);
@@ -61,15 +61,10 @@ public final class ClusterMonitor {
         this.alerts = alerts;
     }
 
-    /**
-     * Schedules the poll.
-     *
-     * @param busy whether the VRRP engine is under heavy load
-     */
-    public void start(Scheduler scheduler, BooleanSupplier busy) {
-        Supplier<Duration> interval = () -> busy.getAsBoolean() ? BUSY_POLL_INTERVAL : POLL_INTERVAL;
+    /** Schedules the poll. */
+    public void start(Scheduler scheduler) {
         scheduler.every(
-                "cluster-monitor", interval, () -> statusService.snapshot().ifPresent(this::poll));
+                "cluster-monitor", () -> POLL_INTERVAL, () -> statusService.snapshot().ifPresent(this::poll));
     }
 
     /** Resumes the problems that were open when the agent's previous run ended. */
@@ -140,10 +135,10 @@ public final class ClusterMonitor {
 
     /**
      * Returns the result of the last poll without waiting. It is empty before the first poll, and once the result is
-     * older than twice the longest poll interval, which means that polls are failing.
+     * older than {@link #MAX_RESULT_AGE}.
      */
     public Optional<Problems> latest() {
-        return latest.filter(_ -> System.nanoTime() - polledNanos < 2 * BUSY_POLL_INTERVAL.toNanos());
+        return latest.filter(_ -> System.nanoTime() - polledNanos < MAX_RESULT_AGE.toNanos());
     }
 
     private synchronized Problems track(ClusterReport report, long began) {
