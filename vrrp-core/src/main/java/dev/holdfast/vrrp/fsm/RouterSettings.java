@@ -22,8 +22,6 @@ import dev.holdfast.vrrp.wire.VrrpVersion;
  * @param higherPrioritySendAdvertisement keepalived's {@code higher_prio_send_advert}: as MASTER answer an advertisement that wins
  *     with a last one before becoming BACKUP. It makes the other MASTER announce its addresses again, so that the
  *     neighbors don't keep what this router announced last. False is the RFC, and keepalived's default
- * @param phaseNanos any time on the callers' clock; a MASTER advertises at this time plus or minus whole intervals.
- *     Routers with the same phase share one wake-up of the host
  * @param downTimerAdvertisements keepalived's {@code down_timer_adverts}, 1..100: after how many missed advertisements, and the skew,
  *     a BACKUP takes over. The RFC uses 3; lossy links need more
  */
@@ -37,7 +35,6 @@ public record RouterSettings(
         VrrpState initialState,
         boolean lowerPriorityNoAdvertisement,
         boolean higherPrioritySendAdvertisement,
-        long phaseNanos,
         int downTimerAdvertisements) {
     /** {@link #downTimerAdvertisements} of RFC 9568. */
     public static final int DEFAULT_DOWN_TIMER_ADVERTISEMENTS = 3;

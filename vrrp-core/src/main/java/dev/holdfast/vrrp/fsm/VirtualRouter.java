@@ -234,7 +234,7 @@ public final class VirtualRouter {
                 if (handover.hasResigned()) {
                     onNoSuccessor(now);
                 } else {
-                    masterTimerExpired(now);
+                    masterTimerExpired(now, now - deadlineNanos);
                 }
             }
             case INIT, FAULT -> {}
@@ -701,13 +701,10 @@ public final class VirtualRouter {
         transition(now, VrrpState.BACKUP, reason);
     }
 
-    /**
-     * Sends a MASTER's periodic advertisement. The next one is due at the next time given by the phase, at most an interval
-     * later. So a late advertisement does not delay later ones, and the first advertisements may be closer together.
-     */
-    private void masterTimerExpired(long now) {
+    /** Sends a MASTER's periodic advertisement. A late timer shortens the next interval, so that there is no drift. */
+    private void masterTimerExpired(long now, long lateNanos) {
         sendAdvertisement(now);
-        deadlineNanos -= Math.floorMod(now - settings.phaseNanos(), settings.advertisementIntervalNanos());
+        deadlineNanos -= lateNanos % settings.advertisementIntervalNanos();
     }
 
     /** Advertises changed values, unless the MASTER has resigned. */

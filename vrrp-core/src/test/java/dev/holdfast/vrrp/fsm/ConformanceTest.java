@@ -111,8 +111,7 @@ class ConformanceTest {
                 router.has("preemptDelayMs") ? nanos(router.get("preemptDelayMs")) : 0,
                 VrrpState.valueOf(router.path("initialState").asText("BACKUP")),
                 router.path("lowerPriorityNoAdvertisement").asBoolean(false),
-                router.path("higherPrioritySendAdvertisement").asBoolean(false),
-                router.has("phaseMs") ? nanos(router.get("phaseMs")) : 0);
+                router.path("higherPrioritySendAdvertisement").asBoolean(false));
     }
 
     private void record(VrrpAction action) {

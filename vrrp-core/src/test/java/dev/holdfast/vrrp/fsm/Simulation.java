@@ -720,8 +720,7 @@ final class Simulation {
                     settings.preemptDelayNanos(),
                     settings.initialState(),
                     settings.lowerPriorityNoAdvertisement(),
-                    settings.higherPrioritySendAdvertisement(),
-                    settings.phaseNanos());
+                    settings.higherPrioritySendAdvertisement());
             happens(new VrrpEvent.Reconfigured(settings));
         }
 

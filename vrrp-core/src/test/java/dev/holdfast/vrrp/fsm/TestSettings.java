@@ -17,8 +17,7 @@ public final class TestSettings {
             long preemptDelayNanos,
             VrrpState initialState,
             boolean lowerPriorityNoAdvertisement,
-            boolean higherPrioritySendAdvertisement,
-            long phaseNanos) {
+            boolean higherPrioritySendAdvertisement) {
         return new RouterSettings(
                 version,
                 source,
@@ -29,11 +28,10 @@ public final class TestSettings {
                 initialState,
                 lowerPriorityNoAdvertisement,
                 higherPrioritySendAdvertisement,
-                phaseNanos,
                 RouterSettings.DEFAULT_DOWN_TIMER_ADVERTISEMENTS);
     }
 
-    /** Uses the defaults: answers every other MASTER, also one that wins, and has phase 0. */
+    /** Uses the defaults: answers every other MASTER, also one that wins. */
     public static RouterSettings of(
             VrrpVersion version,
             IpAddress source,
@@ -51,7 +49,6 @@ public final class TestSettings {
                 preemptDelayNanos,
                 initialState,
                 false,
-                true,
-                0);
+                true);
     }
 }

@@ -70,9 +70,7 @@ class VirtualRouterTableTest {
     private static final ReleaseAddresses RELEASE = new ReleaseAddresses();
     private static final Announce ANNOUNCE = new Announce();
 
-    /** In step from the moment that it is MASTER. */
-    private static final RouterSettings SETTINGS =
-            TestSettings.of(VrrpVersion.V3, OWN, 100, SECOND, true, 0, BACKUP, false, true, T0 + MASTER_DOWN_TIME);
+    private static final RouterSettings SETTINGS = TestSettings.of(VrrpVersion.V3, OWN, 100, SECOND, true, 0, BACKUP);
 
     private static final RouterSettings SLOWER = TestSettings.of(VrrpVersion.V3, OWN, 100, 2 * SECOND, true, 0, BACKUP);
     private static final RouterSettings STRONGER = TestSettings.of(VrrpVersion.V3, OWN, 200, SECOND, true, 0, BACKUP);

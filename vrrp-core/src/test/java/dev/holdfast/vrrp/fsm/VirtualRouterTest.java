@@ -104,7 +104,7 @@ class VirtualRouterTest {
     @Test
     void waitsForConfiguredNumberOfMissedAdvertisements() {
         VirtualRouter router = started(
-                new RouterSettings(VrrpVersion.V3, OWN, 100, SECOND, true, 0, VrrpState.BACKUP, false, true, 0, 10));
+                new RouterSettings(VrrpVersion.V3, OWN, 100, SECOND, true, 0, VrrpState.BACKUP, false, true, 10));
         advertisement(router, T0, 200, SECOND / 10);
 
         assertThat(router.deadlineNanos()).isEqualTo(T0 + SECOND + 156 * (SECOND / 10) / 256);
@@ -113,7 +113,7 @@ class VirtualRouterTest {
     @Test
     void longerDownTimerDoesNotDelayStallDetection() {
         VirtualRouter router = started(
-                new RouterSettings(VrrpVersion.V3, OWN, 100, SECOND, true, 0, VrrpState.BACKUP, false, true, 0, 10));
+                new RouterSettings(VrrpVersion.V3, OWN, 100, SECOND, true, 0, VrrpState.BACKUP, false, true, 10));
         assertThat(router.deadlineNanos()).isEqualTo(T0 + 10 * SECOND + 156 * SECOND / 256);
         assertThat(router.masterDownNanos()).isEqualTo(router.deadlineNanos() - T0);
         router.timerExpired(router.deadlineNanos());
@@ -429,7 +429,7 @@ class VirtualRouterTest {
     void answersRivalMastersAsConfigured(
             boolean noAdvertisement, boolean sendAdvertisement, int priority, String expected) {
         VirtualRouter router = started(TestSettings.of(
-                VrrpVersion.V3, OWN, 100, SECOND, true, 0, VrrpState.BACKUP, noAdvertisement, sendAdvertisement, 0));
+                VrrpVersion.V3, OWN, 100, SECOND, true, 0, VrrpState.BACKUP, noAdvertisement, sendAdvertisement));
         router.timerExpired(router.deadlineNanos());
         actions.clear();
 
@@ -499,26 +499,6 @@ class VirtualRouterTest {
                 started(TestSettings.of(VrrpVersion.V3, OTHER, 101, 10 * MILLI, true, 0, VrrpState.BACKUP));
 
         assertThat(lower.deadlineNanos() - higher.deadlineNanos()).isBetween(39_062L, 39_063L);
-    }
-
-    @ParameterizedTest
-    @ValueSource(longs = {0, 1, 125_000_000, 999_999_999, 7_125_000_000L, -1, Long.MIN_VALUE, Long.MAX_VALUE})
-    void alignsAdvertisementsWithPhase(long phase) {
-        VirtualRouter router = started(
-                TestSettings.of(VrrpVersion.V3, OWN, 100, SECOND, true, 0, VrrpState.BACKUP, false, false, phase));
-        router.timerExpired(router.deadlineNanos());
-        actions.clear();
-
-        long first = router.deadlineNanos();
-        for (int i = 0; i < 10; i++) {
-            long now = router.deadlineNanos() + i * SECOND / 10;
-            router.timerExpired(now);
-
-            assertThat(router.deadlineNanos() - now).isBetween(1L, SECOND);
-            assertThat(Math.floorMod(router.deadlineNanos() - phase, SECOND)).isZero();
-        }
-        assertThat(router.deadlineNanos() - first).isBetween(9 * SECOND + 1, 10 * SECOND);
-        assertThat(actions).containsOnly(new SendAdvertisement(100)).hasSize(10);
     }
 
     @Test
@@ -613,7 +593,6 @@ class VirtualRouterTest {
                         VrrpState.BACKUP,
                         false,
                         true,
-                        0,
                         advertisements),
                 _ -> {});
         stalled.start(0);

@@ -1,18 +1,16 @@
 package dev.holdfast.vrrp.engine;
 
 import dev.holdfast.vrrp.engine.advertisement.AdvertisementServices;
-import dev.holdfast.vrrp.engine.advertisement.Sockets;
 import dev.holdfast.vrrp.engine.ffi.Libc;
 import dev.holdfast.vrrp.engine.host.AddressInstaller;
 import dev.holdfast.vrrp.engine.host.ArpSettings;
 import dev.holdfast.vrrp.engine.host.HostNetwork;
 import dev.holdfast.vrrp.engine.host.SecondaryPromotion;
-import dev.holdfast.vrrp.engine.loop.DeadlineQueue;
 import dev.holdfast.vrrp.engine.loop.DescriptorWatcher;
+import dev.holdfast.vrrp.engine.loop.Timers;
 import dev.holdfast.vrrp.engine.neighbors.AnnounceRateLimiter;
 import dev.holdfast.vrrp.engine.neighbors.NeighborSendSocket;
 import dev.holdfast.vrrp.engine.netlink.NetlinkClient;
-import dev.holdfast.vrrp.engine.raw.SendBatch;
 import dev.holdfast.vrrp.engine.status.SafeListener;
 import dev.holdfast.vrrp.net.IpAddress;
 import java.util.function.BiPredicate;
@@ -21,10 +19,8 @@ import java.util.function.BiPredicate;
  * The services that all instances share. Use them only on the event loop.
  *
  * @param libc system calls
- * @param deadlines the deadline queue
+ * @param timers creates timers on the event loop
  * @param watches watches descriptors for input
- * @param sockets opens listening sockets
- * @param outbox queued advertisements; flushed at the end of each turn of the loop
  * @param network the current links and addresses
  * @param vips changes addresses
  * @param promotion sets promote_secondaries
@@ -37,10 +33,8 @@ import java.util.function.BiPredicate;
  */
 record EngineServices(
         Libc libc,
-        DeadlineQueue deadlines,
+        Timers timers,
         DescriptorWatcher watches,
-        Sockets sockets,
-        SendBatch outbox,
         HostNetwork network,
         AddressInstaller vips,
         SecondaryPromotion promotion,

@@ -9,15 +9,14 @@ import dev.holdfast.vrrp.engine.advertisement.LastAdvertisement;
 import dev.holdfast.vrrp.engine.advertisement.SendingInterface;
 import dev.holdfast.vrrp.engine.ffi.Errno;
 import dev.holdfast.vrrp.engine.host.VipKeeper;
-import dev.holdfast.vrrp.engine.loop.DeadlineQueue;
 import dev.holdfast.vrrp.engine.loop.EngineLoop;
 import dev.holdfast.vrrp.engine.loop.EventTime;
+import dev.holdfast.vrrp.engine.loop.Timers.Timer;
 import dev.holdfast.vrrp.engine.neighbors.AddressConflictProbe;
 import dev.holdfast.vrrp.engine.neighbors.Announcer;
 import dev.holdfast.vrrp.engine.neighbors.OtherInterfaceClaims;
 import dev.holdfast.vrrp.engine.raw.RawSocket;
 import dev.holdfast.vrrp.engine.raw.ReceivedDatagram;
-import dev.holdfast.vrrp.engine.raw.SendBatch;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.Transport;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
@@ -61,13 +60,6 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
     /** A loop that is this late has stalled. */
     private static final long LATE_NANOS = 5_000_000;
 
-    /**
-     * MASTERs with the same interval advertise in this many batches, spread over the interval. A wake-up costs as much
-     * as several advertisements. A single batch would be worse: 255 advertisements fill a receive buffer of the default size, and
-     * would delay a failover.
-     */
-    private static final int BATCHES = 2;
-
     /** The least time that a rival gets to finish its own hook. */
     private static final long RIVAL_QUIET_NANOS = 3_000_000_000L;
 
@@ -107,12 +99,6 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
     /** MASTER: when the last rival counts as gone. */
     private long rivalGoneAtNanos = Long.MAX_VALUE;
 
-    /** Whether there was any action besides advertisements since the router's timer expired. */
-    private boolean changed;
-
-    /** Whether the current advertisement is a periodic one, which is sent in a batch. */
-    private boolean batched;
-
     private VrrpAction.@Nullable StateChanged unreportedTransition;
     private EventTime since = EventTime.now();
     private long lastTransitionNanos;
@@ -134,19 +120,24 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
         this.conflicts = new AddressConflictProbe(services);
         this.claims = new OtherInterfaceClaims(services, this);
         this.router = new VirtualRouter(settings(spec, null), this::execute);
-        this.publisher = new AdvertisementPublisher(services.outbox(), dispatcher, link, router, spec, this::trouble);
+        this.publisher = new AdvertisementPublisher(dispatcher, link, router, spec, this::trouble);
         this.adapter = new AdvertisementAdapter(services, router, publisher, spec, this::trouble);
         this.lastAdvertisement = adapter.last();
         this.handovers = new HandoverReporter(router);
         this.timers = List.of(
-                new RoleTimer(),
-                new WorkTimer(announcer::deadlineNanos, () -> announcer.announceDue(now)),
-                new WorkTimer(link::retryAtNanos, this::reconcile),
-                new WorkTimer(addresses::retryAtNanos, this::reconcile),
-                new WorkTimer(addresses::renewAtNanos, this::renewAddresses),
-                new WorkTimer(conflicts::probeAtNanos, this::probe),
-                new WorkTimer(() -> rivalGoneAtNanos, this::rivalGone),
-                new WorkTimer(() -> retrySendingAtNanos, this::retrySending));
+                // Every turn begins by running the state machine, so its timer needs no work of its own.
+                timer(router::deadlineNanos, () -> {}),
+                timer(announcer::deadlineNanos, () -> announcer.announceDue(now)),
+                timer(link::retryAtNanos, this::reconcile),
+                timer(addresses::retryAtNanos, this::reconcile),
+                timer(addresses::renewAtNanos, this::renewAddresses),
+                timer(conflicts::probeAtNanos, this::probe),
+                timer(() -> rivalGoneAtNanos, this::rivalGone),
+                timer(() -> retrySendingAtNanos, this::retrySending));
+    }
+
+    private Timer timer(LongSupplier deadline, Runnable work) {
+        return services.timers().create(deadline, _ -> turn(work));
     }
 
     /**
@@ -166,14 +157,7 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
                 spec.initialState(),
                 spec.rivals().lowerPriorityNoAdvertisement(),
                 spec.rivals().higherPrioritySendAdvertisement(),
-                phaseNanos(spec),
                 spec.downTimerAdvertisements());
-    }
-
-    /** Instances in one batch differ by nanoseconds, so that they always come in the same order ({@link SendBatch}). */
-    private static long phaseNanos(InstanceSpec spec) {
-        int vrid = spec.virtualRouterId();
-        return spec.advertisementInterval().toNanos() / BATCHES * (vrid % BATCHES) + vrid;
     }
 
     @Override
@@ -181,7 +165,7 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
         return spec;
     }
 
-    /** The state machine; only for the sync group and the warm-up. */
+    /** The state machine; only for the sync group. */
     VirtualRouter router() {
         return router;
     }
@@ -342,17 +326,17 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
         turn(() -> router.stop(now));
         claims.close();
         addresses.close();
-        timers.forEach(services.deadlines()::remove);
+        timers.forEach(Timer::cancel);
         publisher.forget();
         link.close();
     }
 
     @Override
-    public @Nullable RejectReason received(long at, long arrived, ReceivedDatagram from) {
+    public @Nullable RejectReason received(long at, ReceivedDatagram from) {
         now = at;
         try {
             long advertisements = lastAdvertisement.count();
-            RejectReason refused = adapter.receive(at, arrived, from);
+            RejectReason refused = adapter.receive(at, from);
             if (refused != null) {
                 return refused;
             }
@@ -440,11 +424,7 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
     private void reportAndUpdate() {
         reportTransition();
         handovers.settle(now, spec.name(), lastAdvertisement);
-        DeadlineQueue deadlines = services.deadlines();
-        // An iterator would allocate for each packet.
-        for (int i = 0; i < timers.size(); i++) {
-            deadlines.update(timers.get(i));
-        }
+        timers.forEach(Timer::update);
     }
 
     // ---- Faults and the link
@@ -503,20 +483,8 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
     // ---- What the state machine asks for
 
     private void execute(VrrpAction action) {
-        if (action instanceof VrrpAction.SendAdvertisement advertisement) {
-            // Handled separately: a switch over types is slow, because this process runs without the C2 compiler.
-            publisher.send(advertisement.priority(), batched);
-        } else {
-            changed = true;
-            // Send queued advertisements first, to keep the order.
-            services.outbox().flush();
-            change(action);
-        }
-    }
-
-    private void change(VrrpAction action) {
         switch (action) {
-            case VrrpAction.SendAdvertisement _ -> {}
+            case VrrpAction.SendAdvertisement advertisement -> publisher.send(advertisement.priority());
             case VrrpAction.AcquireAddresses _ -> {
                 publisher.raiseVirtualMac();
                 addresses.hold(now);
@@ -719,12 +687,7 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
             drain();
         }
         now = at;
-        batched = isMaster();
-        try {
-            router.timerExpired(at);
-        } finally {
-            batched = false;
-        }
+        router.timerExpired(at);
     }
 
     private void drain() {
@@ -733,85 +696,6 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
             syncGroup.drain();
         } else {
             dispatcher.drain();
-        }
-    }
-
-    /** The state machine's timer. A MASTER's advertisement may be slightly late; a failover must be on time. */
-    private final class RoleTimer extends Timer {
-        @Override
-        protected long deadlineNanos() {
-            return router.deadlineNanos();
-        }
-
-        @Override
-        protected boolean isPrecise() {
-            return router.state() == VrrpState.BACKUP;
-        }
-
-        @Override
-        protected boolean canWait() {
-            return !isInMasterState();
-        }
-
-        /**
-         * Usually this was a periodic advertisement. It moves only this deadline, which the queue reads anyway. Checking all
-         * other deadlines would cost more than the advertisement.
-         */
-        @Override
-        protected void expire(long at) {
-            boolean master = isMaster();
-            changed = false;
-            run(at);
-            if (changed || !master || !isMaster()) {
-                settle();
-            }
-        }
-
-        /** The state machine has already run; nothing else to do. */
-        @Override
-        protected void work() {}
-    }
-
-    /** The other deadlines and their actions. */
-    private final class WorkTimer extends Timer {
-        private final LongSupplier deadline;
-        private final Runnable work;
-
-        WorkTimer(LongSupplier deadline, Runnable work) {
-            this.deadline = deadline;
-            this.work = work;
-        }
-
-        @Override
-        protected long deadlineNanos() {
-            return deadline.getAsLong();
-        }
-
-        @Override
-        protected void expire(long at) {
-            run(at);
-            settle();
-        }
-
-        @Override
-        protected void work() {
-            work.run();
-        }
-    }
-
-    /** One of its deadlines. */
-    private abstract class Timer extends DeadlineQueue.Entry {
-        /** Runs at the deadline, after the state machine. */
-        abstract void work();
-
-        final void run(long at) {
-            now = at;
-            try {
-                catchUp();
-                work();
-            } catch (RuntimeException e) {
-                failed(e);
-            }
         }
     }
 }

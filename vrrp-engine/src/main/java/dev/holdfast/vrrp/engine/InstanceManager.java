@@ -1,7 +1,6 @@
 package dev.holdfast.vrrp.engine;
 
 import dev.holdfast.vrrp.engine.advertisement.AdvertisementDispatcher;
-import dev.holdfast.vrrp.engine.advertisement.Sockets;
 import dev.holdfast.vrrp.engine.ffi.Errno;
 import dev.holdfast.vrrp.engine.ffi.Libc;
 import dev.holdfast.vrrp.engine.ffi.SystemCallException;
@@ -12,10 +11,10 @@ import dev.holdfast.vrrp.engine.host.LinkChangeReporter;
 import dev.holdfast.vrrp.engine.host.RenewalThread;
 import dev.holdfast.vrrp.engine.host.SecondaryPromotion;
 import dev.holdfast.vrrp.engine.host.VirtualMacLink;
-import dev.holdfast.vrrp.engine.loop.DeadlineQueue;
 import dev.holdfast.vrrp.engine.loop.DescriptorWatcher;
 import dev.holdfast.vrrp.engine.loop.EngineLoop;
 import dev.holdfast.vrrp.engine.loop.RealTimeScheduling;
+import dev.holdfast.vrrp.engine.loop.Timers;
 import dev.holdfast.vrrp.engine.neighbors.AnnounceRateLimiter;
 import dev.holdfast.vrrp.engine.neighbors.NeighborSendSocket;
 import dev.holdfast.vrrp.engine.netlink.AddressRequest;
@@ -24,7 +23,6 @@ import dev.holdfast.vrrp.engine.netlink.Link;
 import dev.holdfast.vrrp.engine.netlink.NetlinkClient;
 import dev.holdfast.vrrp.engine.netlink.NetlinkEvents;
 import dev.holdfast.vrrp.engine.netlink.NetlinkMessage;
-import dev.holdfast.vrrp.engine.raw.SendBatch;
 import dev.holdfast.vrrp.engine.spec.EngineSpec;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.LinkAddress;
@@ -80,11 +78,12 @@ final class InstanceManager {
     private final Map<String, Instance> instances = new LinkedHashMap<>();
     private final Map<DispatcherKey, AdvertisementDispatcher> dispatchers = new HashMap<>();
     private final Set<LinkAddress> virtualAddresses = new HashSet<>();
-    private final LinkDelayEnd linkDelayEnd = new LinkDelayEnd();
-    private final Resync resync = new Resync();
+    private final Timers.Timer linkDelayTimer;
+    private final Timers.Timer resyncTimer;
     private final SyncGroupManager groups;
     private final StartUpDelay startUpDelay;
 
+    private long resyncAtNanos = Long.MAX_VALUE;
     private boolean stopped;
 
     /** Whether the addresses that an earlier run left behind were removed. */
@@ -101,9 +100,8 @@ final class InstanceManager {
         this.renewals = new RenewalThread(renewalNetlink::renewAddress);
         this.events = new NetlinkEvents(libc, arena);
         events.ignoreRenewalsBy(renewalNetlink);
-        SendBatch outbox = new SendBatch(libc, arena);
-        loop.atEndOfTurn(outbox::flush);
-        loop.openTimer(libc, arena);
+        this.linkDelayTimer = loop.create(network.debouncer()::deadlineNanos, this::linkDelayEnded);
+        this.resyncTimer = loop.create(() -> resyncAtNanos, this::resync);
         this.eventsWatch = loop.watch(events.fd(), this::handleEvents);
         AddressInstaller vips = new AddressInstaller(network, new AddressInstaller.AddressTable() {
             @Override
@@ -136,22 +134,19 @@ final class InstanceManager {
         });
         this.services = new EngineServices(
                 libc,
-                loop.deadlines(),
                 loop,
-                Sockets.of(libc),
-                outbox,
+                loop,
                 network,
                 vips,
                 new SecondaryPromotion(netlink),
                 arp,
-                new AnnounceRateLimiter(loop.deadlines()),
+                new AnnounceRateLimiter(loop),
                 netlink,
                 new ArpSettings(netlink),
                 listener,
                 this::isVirtual);
         this.groups = new SyncGroupManager(listener);
-        this.startUpDelay =
-                new StartUpDelay(loop.deadlines(), () -> instances.values().forEach(Instance::start));
+        this.startUpDelay = new StartUpDelay(loop, () -> instances.values().forEach(Instance::start));
     }
 
     /**
@@ -193,7 +188,7 @@ final class InstanceManager {
         boolean[] changed = {false};
         boolean complete = events.drain(message -> changed[0] |= network.accept(message));
         if (!complete) {
-            resync.expire(EngineLoop.now());
+            resync(EngineLoop.now());
         } else if (changed[0]) {
             followLinks(EngineLoop.now());
             instances.values().forEach(Instance::hostChanged);
@@ -216,44 +211,26 @@ final class InstanceManager {
 
     private void followLinks(long now) {
         network.debounce(now);
-        services.deadlines().update(linkDelayEnd);
+        linkDelayTimer.update();
         linkChanges.reportChanges(network, services.listener());
     }
 
-    /** Lets the change of a link count when its delay is over. */
-    private final class LinkDelayEnd extends DeadlineQueue.Entry {
-        @Override
-        protected long deadlineNanos() {
-            return network.debouncer().deadlineNanos();
-        }
-
-        @Override
-        protected void expire(long now) {
-            followLinks(now);
-            instances.values().forEach(Instance::hostChanged);
-        }
+    /** Applies the link changes whose up or down delay has ended. */
+    private void linkDelayEnded(long now) {
+        followLinks(now);
+        instances.values().forEach(Instance::hostChanged);
     }
 
-    /** Reads everything again after messages were lost, and retries while the kernel refuses. */
-    private final class Resync extends DeadlineQueue.Entry {
-        private long at = Long.MAX_VALUE;
-
-        @Override
-        protected long deadlineNanos() {
-            return at;
-        }
-
-        @Override
-        protected void expire(long now) {
-            at = Long.MAX_VALUE;
-            try {
-                readLinksAndAddresses();
-                instances.values().forEach(Instance::hostChanged);
-            } catch (SystemCallException e) {
-                at = now + RESYNC_RETRY_NANOS;
-                services.deadlines().update(this);
-                instances.keySet().forEach(name -> services.listener().trouble(name, String.valueOf(e.getMessage())));
-            }
+    /** Reads all links and addresses again after netlink events were lost, and retries until that succeeds. */
+    private void resync(long now) {
+        resyncAtNanos = Long.MAX_VALUE;
+        try {
+            readLinksAndAddresses();
+            instances.values().forEach(Instance::hostChanged);
+        } catch (SystemCallException e) {
+            resyncAtNanos = now + RESYNC_RETRY_NANOS;
+            resyncTimer.update();
+            instances.keySet().forEach(name -> services.listener().trouble(name, String.valueOf(e.getMessage())));
         }
     }
 
@@ -478,7 +455,7 @@ final class InstanceManager {
         List.copyOf(instances.values()).forEach(this::end);
         groups.ended();
 
-        services.deadlines().remove(linkDelayEnd);
+        loop.stopTimers();
         eventsWatch.end();
         events.close();
         netlink.close();
@@ -486,7 +463,6 @@ final class InstanceManager {
         renewalNetlink.close();
         renewalsArena.close();
         arp.close();
-        loop.closeTimer();
         arena.close();
     }
 }

@@ -1,13 +1,13 @@
 package dev.holdfast.vrrp.engine;
 
-import dev.holdfast.vrrp.engine.loop.DeadlineQueue;
+import dev.holdfast.vrrp.engine.loop.Timers;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 
 /** The time after the start in which all instances only listen. Use it only on the event loop. */
-final class StartUpDelay extends DeadlineQueue.Entry {
-    private final DeadlineQueue deadlines;
+final class StartUpDelay {
+    private final Timers.Timer timer;
     private final Runnable onEnd;
     private long firstNanos;
     private long beginAtNanos;
@@ -15,8 +15,8 @@ final class StartUpDelay extends DeadlineQueue.Entry {
     private boolean over;
 
     /** @param onEnd runs when the delay ends, unless it was zero from the start */
-    StartUpDelay(DeadlineQueue deadlines, Runnable onEnd) {
-        this.deadlines = deadlines;
+    StartUpDelay(Timers timers, Runnable onEnd) {
+        this.timer = timers.create(this::deadlineNanos, _ -> end());
         this.onEnd = onEnd;
     }
 
@@ -33,7 +33,7 @@ final class StartUpDelay extends DeadlineQueue.Entry {
         }
         if (!over) {
             beginAtNanos = firstNanos + delay.toNanos();
-            deadlines.update(this);
+            timer.update();
             over = beginAtNanos <= now;
         }
         if (waiting && over) {
@@ -47,13 +47,11 @@ final class StartUpDelay extends DeadlineQueue.Entry {
         return started && !over ? Optional.of(Instant.now().plusNanos(beginAtNanos - now)) : Optional.empty();
     }
 
-    @Override
-    protected long deadlineNanos() {
+    private long deadlineNanos() {
         return started && !over ? beginAtNanos : Long.MAX_VALUE;
     }
 
-    @Override
-    protected void expire(long now) {
+    private void end() {
         over = true;
         onEnd.run();
     }

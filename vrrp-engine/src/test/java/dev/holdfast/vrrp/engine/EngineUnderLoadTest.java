@@ -4,12 +4,10 @@ import static dev.holdfast.vrrp.engine.SpecBuilder.spec;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import com.sun.management.ThreadMXBean;
 import dev.holdfast.vrrp.engine.ffi.Layouts;
 import dev.holdfast.vrrp.engine.ffi.Libc;
 import dev.holdfast.vrrp.engine.ffi.Linux;
 import dev.holdfast.vrrp.engine.loop.FloodLimiter;
-import dev.holdfast.vrrp.engine.spec.AnnounceSpec;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.status.InstanceStatus;
 import dev.holdfast.vrrp.fsm.VrrpState;
@@ -18,12 +16,10 @@ import dev.holdfast.vrrp.wire.Advertisement;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
-import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -32,22 +28,10 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Many instances, and much that is no advertisement. */
+/** Floods an engine with invalid packets. */
 @Tag("e2e")
 @Timeout(120)
 class EngineUnderLoadTest {
-    private static final int INSTANCES = 50;
-    private static final AnnounceSpec NO_REFRESH = new AnnounceSpec(
-            5,
-            Duration.ofSeconds(5),
-            Duration.ofMillis(100),
-            5,
-            Duration.ofSeconds(5),
-            Duration.ZERO,
-            1,
-            Duration.ZERO,
-            Duration.ZERO);
-    private static final Duration TEN_MILLIS = Duration.ofMillis(10);
 
     private TestNet net;
     private VrrpEngine one;
@@ -70,58 +54,10 @@ class EngineUnderLoadTest {
         }
     }
 
-    private static List<InstanceSpec> many(int priority) {
-        return IntStream.rangeClosed(1, INSTANCES)
-                .mapToObj(i -> spec().name("VI_" + i)
-                        .vrid(i)
-                        .priority(priority)
-                        .v3(TEN_MILLIS)
-                        .addresses("10.78.0." + i)
-                        // As with advertisements each second; what renewals and refreshes allocate is small, and they
-                        // are no
-                        // advertisements.
-                        .vipLifetime(Duration.ofSeconds(4))
-                        .announcements(NO_REFRESH)
-                        .build())
-                .toList();
-    }
-
-    private static long allocatedBy(int host) {
-        ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
-        long bytes = 0;
-        for (var info : threads.getThreadInfo(threads.getAllThreadIds())) {
-            if (info != null && info.getThreadName().endsWith("h" + host)) {
-                bytes += threads.getThreadAllocatedBytes(info.getThreadId());
-            }
-        }
-        return bytes;
-    }
-
     private static long sent(VrrpEngine engine) {
         return engine.status().join().stream()
                 .mapToLong(InstanceStatus::advertisementsSent)
                 .sum();
-    }
-
-    @Test
-    void handlesAdvertisementsWithoutAllocating() {
-        Engines.apply(one, many(200)).join();
-        await().until(() -> one.status().join().stream().allMatch(s -> s.state() == VrrpState.MASTER));
-        Engines.apply(two, many(100)).join();
-        // Until the compiler has seen the code often enough it boxes here and there; then there must be a calm second.
-        await().until(() -> {
-            long sent = sent(one);
-            long sender = allocatedBy(11);
-            long receiver = allocatedBy(12);
-            // Nothing may be asked of the engines meanwhile: an answer is allocated on their loops.
-            await().pollDelay(Duration.ofSeconds(1)).until(() -> true);
-            long bySender = allocatedBy(11) - sender;
-            long byReceiver = allocatedBy(12) - receiver;
-            long advertisements = sent(one) - sent;
-            return advertisements > 10 * INSTANCES && bySender < 8 * advertisements && byReceiver < 8 * advertisements;
-        });
-        assertThat(two.status().join())
-                .allSatisfy(status -> assertThat(status.rejected()).isEmpty());
     }
 
     @Test

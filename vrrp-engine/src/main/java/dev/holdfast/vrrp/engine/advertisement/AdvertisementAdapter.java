@@ -60,11 +60,9 @@ public final class AdvertisementAdapter {
 
     /**
      * Handles a datagram with this instance's virtual router id. Allocates nothing.
-     *
-     * @param arrived the arrival time, slightly before {@code now}; Master_Down_Interval counts from then
      * @return why it was refused, or null
      */
-    public @Nullable RejectReason receive(long now, long arrived, ReceivedDatagram from) {
+    public @Nullable RejectReason receive(long now, ReceivedDatagram from) {
         long high = from.sourceHigh();
         long low = from.sourceLow();
         boolean known = last.isFrom(high, low);
@@ -86,7 +84,7 @@ public final class AdvertisementAdapter {
             }
             router.setCanSend(!publisher.isSendingBroken());
             router.advertisementReceived(
-                    arrived, advertisement.priority(), spec.family(), high, low, advertisement.intervalNanos());
+                    now, advertisement.priority(), spec.family(), high, low, advertisement.intervalNanos());
         } else {
             publisher.answer();
         }

@@ -86,9 +86,8 @@ public final class AdvertisementDispatcher {
         this.family = family;
         this.claims = new AddressClaimDispatcher(services, interfaceName);
         this.strayLimiter =
-                new FloodLimiter(services.deadlines(), () -> setOwnVridsOnly(true), () -> setOwnVridsOnly(false));
-        this.refusalLimiter =
-                new FloodLimiter(services.deadlines(), this::blockLastRefusedSender, this::unblockSenders);
+                new FloodLimiter(services.timers(), () -> setOwnVridsOnly(true), () -> setOwnVridsOnly(false));
+        this.refusalLimiter = new FloodLimiter(services.timers(), this::blockLastRefusedSender, this::unblockSenders);
     }
 
     /** Adds an instance, which then receives the datagrams with its virtual router id. */
@@ -134,7 +133,7 @@ public final class AdvertisementDispatcher {
         }
         try {
             if (current == null) {
-                current = services.sockets().raw(family, link.index());
+                current = RawSocket.open(services.libc(), family, link.index());
                 socket = current;
                 watch = services.watches().watch(current.fd(), () -> read(/* fromOwnerSocket= */ false, BATCH));
                 groupsChanged = true;
@@ -202,7 +201,7 @@ public final class AdvertisementDispatcher {
                 .filter(address -> address.family() == family && !blockedSenders.contains(address))
                 .toList();
         try {
-            RawSocket opened = services.sockets().ownerAdvertisements(open.ifindex(), held);
+            RawSocket opened = RawSocket.openForLocalSources(services.libc(), open.ifindex(), held);
             ownerSocket = opened;
             ownerWatch = services.watches().watch(opened.fd(), () -> read(/* fromOwnerSocket= */ true, BATCH));
         } catch (SystemCallException e) {
@@ -276,7 +275,7 @@ public final class AdvertisementDispatcher {
         long sourceHigh = from.sourceHigh();
         long sourceLow = from.sourceLow();
         boolean onLink = from.hopLimit() == Advertisement.HOP_LIMIT;
-        if (instance.received(now, from.arrivedNanos(now), from) != null && onLink) {
+        if (instance.received(now, from) != null && onLink) {
             refusedHigh = sourceHigh;
             refusedLow = sourceLow;
             refusalLimiter.countPacket(now);
@@ -347,7 +346,6 @@ public final class AdvertisementDispatcher {
             watch = null;
         }
         if (socket != null) {
-            services.outbox().flush();
             socket.close();
             socket = null;
         }
@@ -357,7 +355,7 @@ public final class AdvertisementDispatcher {
     public interface AdvertisementReceiver extends ClaimReceiver {
         /** Handles a datagram with its virtual router id; returns why it was refused, or null. Must not allocate. */
         @Nullable
-        RejectReason received(long at, long arrived, ReceivedDatagram from);
+        RejectReason received(long now, ReceivedDatagram from);
 
         /** Whether the datagram is for this instance, when several share a virtual router id. */
         boolean isAddressee(RawSocket datagram);

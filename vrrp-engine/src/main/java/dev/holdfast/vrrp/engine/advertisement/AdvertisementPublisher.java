@@ -4,7 +4,6 @@ import dev.holdfast.vrrp.engine.ffi.Errno;
 import dev.holdfast.vrrp.engine.raw.AdvertisementFrames;
 import dev.holdfast.vrrp.engine.raw.RawSocket;
 import dev.holdfast.vrrp.engine.raw.ReceivedDatagram;
-import dev.holdfast.vrrp.engine.raw.SendBatch;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.Transport;
 import dev.holdfast.vrrp.fsm.RouterSettings;
@@ -21,14 +20,13 @@ import org.jspecify.annotations.Nullable;
  * Sends one instance's advertisements, challenges and their answers. Each advertisement is encoded once, in advance, and sent many times. Use it only on the event
  * loop.
  */
-public final class AdvertisementPublisher implements SendBatch.Sender {
+public final class AdvertisementPublisher {
     /** Limits the challenges that stale or replayed packets trigger. */
     private static final int CHALLENGES_PER_INTERVAL = 8;
 
     private static final int PRIORITY_OFFSET = 2;
     private static final int LOWEST_PRIORITY = 1;
 
-    private final SendBatch outbox;
     private final AdvertisementDispatcher dispatcher;
     private final SendingInterface link;
     private final VirtualRouter router;
@@ -44,29 +42,19 @@ public final class AdvertisementPublisher implements SendBatch.Sender {
     private long sent;
     private long resignations;
 
-    /** The priority of the last advertisement, and whether it is counted: it is not if it failed, for one destination or for all. */
+    /** The priority of the last advertisement. */
     private int lastPriority;
 
-    private boolean counted;
-
-    /** The number of destinations of the last advertisement. */
-    private int destinations;
-
-    /** The number of destinations for which sending failed. */
-    private int failures;
-
-    /** The number of earlier advertisements in a row that failed for all destinations. */
+    /** The number of consecutive advertisements that could not be sent to any destination. */
     private int consecutiveFailures;
 
     /** @param errors receives a sentence for each failure */
     public AdvertisementPublisher(
-            SendBatch outbox,
             AdvertisementDispatcher dispatcher,
             SendingInterface link,
             VirtualRouter router,
             InstanceSpec spec,
             Consumer<String> errors) {
-        this.outbox = outbox;
         this.dispatcher = dispatcher;
         this.link = link;
         this.router = router;
@@ -95,26 +83,15 @@ public final class AdvertisementPublisher implements SendBatch.Sender {
         }
     }
 
-    /**
-     * Sends an advertisement, if the link allows it.
-     *
-     * @param batched whether it may wait for the end of the loop's turn, as periodic advertisements do
-     */
-    public void send(int priority, boolean batched) {
+    /** Sends an advertisement, unless the interface is unable to. */
+    public void send(int priority) {
         RawSocket socket = link.socket();
         IpAddress from = link.source();
         if (socket == null || from == null || !link.canSend()) {
             return;
         }
         raiseVirtualMac();
-        if (batched) {
-            post(socket, from, link.sendIfindex(), priority);
-        } else {
-            // Separately from queued advertisements: they share a buffer, which is signed again.
-            outbox.flush();
-            post(socket, from, link.sendIfindex(), priority);
-            outbox.flush();
-        }
+        transmit(socket, from, link.sendIfindex(), priority);
     }
 
     /** A virtual MAC is up while MASTER: before the first advertisement, and again if somebody set it down. */
@@ -132,9 +109,8 @@ public final class AdvertisementPublisher implements SendBatch.Sender {
         if (socket == null || from == null || !link.canSend()) {
             return false;
         }
-        post(socket, from, link.sendIfindex(), LOWEST_PRIORITY);
-        outbox.flush();
-        return !reachedNobody();
+        transmit(socket, from, link.sendIfindex(), LOWEST_PRIORITY);
+        return consecutiveFailures == 0;
     }
 
     /** Sends a challenge to the MASTER. Only a fresh answer distinguishes a wrong clock from a replay. */
@@ -146,11 +122,9 @@ public final class AdvertisementPublisher implements SendBatch.Sender {
             return;
         }
         pauseChallenges(now);
-        outbox.flush();
         if (signer.ask()) {
             // Never from a virtual MAC: the switch would take this host for the MASTER.
-            post(socket, from, socket.ifindex(), router.effectivePriority());
-            outbox.flush();
+            transmit(socket, from, socket.ifindex(), router.effectivePriority());
         }
     }
 
@@ -158,7 +132,7 @@ public final class AdvertisementPublisher implements SendBatch.Sender {
     void answer() {
         boolean resigned = router.isHandingOver();
         if (router.state() == VrrpState.MASTER && !(resigned && signer.hasDoubts()) && signer.answer()) {
-            send(resigned ? 0 : router.effectivePriority(), false);
+            send(resigned ? 0 : router.effectivePriority());
         }
     }
 
@@ -188,23 +162,19 @@ public final class AdvertisementPublisher implements SendBatch.Sender {
         return resignations;
     }
 
-    /** Queues an advertisement to every destination for the next flush. */
-    private void post(RawSocket socket, IpAddress source, int ifindex, int priority) {
-        AdvertisementFrames ready = frames(source, ifindex, priority);
+    /** Sends an advertisement to every destination. It only counts as sent if none of them failed. */
+    private void transmit(RawSocket socket, IpAddress source, int ifindex, int priority) {
+        AdvertisementFrames encoded = frames(source, ifindex, priority);
         lastPriority = priority;
-        consecutiveFailures = reachedNobody() ? consecutiveFailures + 1 : 0;
-        failures = 0;
-        destinations = ready.destinations();
-        counted = destinations > 0;
-        count(1);
-        ready.post(outbox, socket);
+        int failures = encoded.send(socket, this::reportFailure);
+        consecutiveFailures = failures > 0 && failures == encoded.destinations() ? consecutiveFailures + 1 : 0;
+        if (failures == 0 && encoded.destinations() > 0) {
+            sent++;
+            resignations += priority == 0 ? 1 : 0;
+        }
     }
 
-    @Override
-    public void sendFailed(int failure) {
-        count(-1);
-        counted = false;
-        failures++;
+    private void reportFailure(int failure) {
         // Not a missing capability: that was checked when the socket was opened.
         String cause = Errno.EPERM.is(failure)
                 ? "EPERM, this host's firewall (nftables or iptables) is dropping IP protocol 112"
@@ -214,19 +184,7 @@ public final class AdvertisementPublisher implements SendBatch.Sender {
 
     /** Whether the other routers must consider this MASTER down, because none of its latest advertisements left this host. */
     boolean isSendingBroken() {
-        return consecutiveFailures >= RouterSettings.DEFAULT_DOWN_TIMER_ADVERTISEMENTS && reachedNobody();
-    }
-
-    /** Whether the last advertisement failed for all destinations; known only after the flush. */
-    private boolean reachedNobody() {
-        return failures > 0 && failures == destinations;
-    }
-
-    private void count(int change) {
-        if (counted) {
-            sent += change;
-            resignations += lastPriority == 0 ? change : 0;
-        }
+        return consecutiveFailures > RouterSettings.DEFAULT_DOWN_TIMER_ADVERTISEMENTS;
     }
 
     private AdvertisementFrames frames(IpAddress source, int ifindex, int priority) {
@@ -239,7 +197,7 @@ public final class AdvertisementPublisher implements SendBatch.Sender {
         AdvertisementFrames current = frames;
         if (current == null || framesPriority != priority || framesIfindex != ifindex) {
             if (current != null) {
-                close(current);
+                current.close();
             }
             current = framesOf(source, ifindex, priority);
             frames = current;
@@ -271,23 +229,18 @@ public final class AdvertisementPublisher implements SendBatch.Sender {
                         !spec.v3ChecksumAsV2(),
                         unicast.oldChecksum());
         };
-        return new AdvertisementFrames(spec.advertisement(priority), addressing, signer.hmac(), this);
+        return new AdvertisementFrames(spec.advertisement(priority), addressing, signer.hmac());
     }
 
     /** Drops the encoded advertisements, because their content or source changed. */
     public void forget() {
         if (frames != null) {
-            close(frames);
+            frames.close();
             frames = null;
         }
         if (resignation != null) {
-            close(resignation);
+            resignation.close();
             resignation = null;
         }
-    }
-
-    private void close(AdvertisementFrames old) {
-        outbox.flush();
-        old.close();
     }
 }

@@ -4,8 +4,4 @@ import dev.holdfast.vrrp.engine.host.HostServices;
 import dev.holdfast.vrrp.engine.neighbors.NeighborServices;
 
 /** The shared services for sending and receiving advertisements. Use them only on the event loop. */
-public interface AdvertisementServices extends HostServices, NeighborServices {
-    /** Opens listening sockets, also for advertisements. */
-    @Override
-    Sockets sockets();
-}
+public interface AdvertisementServices extends HostServices, NeighborServices {}

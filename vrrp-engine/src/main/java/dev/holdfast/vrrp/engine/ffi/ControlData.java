@@ -8,8 +8,6 @@ import java.lang.foreign.MemorySegment;
 
 /** Iterates over the control messages of recvmsg(2); see cmsg(3). Allocates nothing once made. */
 final class ControlData {
-    /** The size of a timestamp (struct timespec). */
-    static final long TIME_BYTES = 16;
 
     private static final long CAPACITY = 128;
     private static final long HEADER = 16;
@@ -60,10 +58,5 @@ final class ControlData {
     /** The offset of this message's data. */
     long data() {
         return at + HEADER;
-    }
-
-    /** The time in an SO_TIMESTAMPNS message, nanoseconds since 1970. */
-    long time() {
-        return control.get(JAVA_LONG, data()) * 1_000_000_000L + control.get(JAVA_LONG, data() + Long.BYTES);
     }
 }

@@ -126,7 +126,6 @@ public final class Ipv6Layouts {
         private long destinationHigh;
         private long destinationLow;
         private int hopLimit;
-        private long stampNanos;
 
         /** @param buffer takes the data */
         public Inbox(Arena arena, MemorySegment buffer) {
@@ -148,22 +147,14 @@ public final class Ipv6Layouts {
 
         private void readControl() {
             hopLimit = -1;
-            stampNanos = 0;
             while (control.next()) {
                 if (control.is(Linux.IPPROTO_IPV6, Linux.IPV6_HOPLIMIT, Integer.BYTES)) {
                     hopLimit = control.segment().get(JAVA_INT, control.data());
                 } else if (control.is(Linux.IPPROTO_IPV6, Linux.IPV6_PKTINFO, PKTINFO_BYTES)) {
                     destinationHigh = control.segment().get(NETWORK_LONG, control.data());
                     destinationLow = control.segment().get(NETWORK_LONG, control.data() + Long.BYTES);
-                } else if (control.is(Linux.SOL_SOCKET, Linux.SO_TIMESTAMPNS, ControlData.TIME_BYTES)) {
-                    stampNanos = control.time();
                 }
             }
-        }
-
-        /** When the kernel received it, nanoseconds since 1970; 0 if it did not say. */
-        public long stampNanos() {
-            return stampNanos;
         }
 
         public long senderHigh() {

@@ -63,13 +63,6 @@ public final class Layouts {
     public static final StructLayout TIMEVAL =
             MemoryLayout.structLayout(JAVA_LONG.withName("tv_sec"), JAVA_LONG.withName("tv_usec"));
 
-    /** struct itimerspec, timerfd_settime(2). */
-    public static final StructLayout ITIMERSPEC = MemoryLayout.structLayout(
-            JAVA_LONG.withName("interval_sec"),
-            JAVA_LONG.withName("interval_nsec"),
-            JAVA_LONG.withName("value_sec"),
-            JAVA_LONG.withName("value_nsec"));
-
     /** struct iovec, sendmsg(2). */
     public static final StructLayout IOVEC =
             MemoryLayout.structLayout(ADDRESS.withName("iov_base"), JAVA_LONG.withName("iov_len"));
@@ -85,10 +78,6 @@ public final class Layouts {
             JAVA_LONG.withName("msg_controllen"),
             JAVA_INT.withName("msg_flags"),
             MemoryLayout.paddingLayout(4));
-
-    /** struct mmsghdr, sendmmsg(2). */
-    public static final StructLayout MMSGHDR = MemoryLayout.structLayout(
-            MSGHDR.withName("msg_hdr"), JAVA_INT.withName("msg_len"), MemoryLayout.paddingLayout(4));
 
     /** struct cmsghdr with the struct in_pktinfo of IP_PKTINFO behind it, cmsg(3) and ip(7). */
     public static final StructLayout CMSG_PKTINFO = MemoryLayout.structLayout(
@@ -128,8 +117,6 @@ public final class Layouts {
     private static final long NL_GROUPS = SOCKADDR_NL.byteOffset(groupElement("nl_groups"));
     private static final long IMR_IFINDEX = IP_MREQN.byteOffset(groupElement("imr_ifindex"));
     private static final long TV_USEC = TIMEVAL.byteOffset(groupElement("tv_usec"));
-    private static final long VALUE_SEC = ITIMERSPEC.byteOffset(groupElement("value_sec"));
-    private static final long VALUE_NSEC = ITIMERSPEC.byteOffset(groupElement("value_nsec"));
     private static final long IOV_LEN = IOVEC.byteOffset(groupElement("iov_len"));
     private static final long MSG_NAMELEN = MSGHDR.byteOffset(groupElement("msg_namelen"));
     private static final long MSG_IOV = MSGHDR.byteOffset(groupElement("msg_iov"));
@@ -238,12 +225,6 @@ public final class Layouts {
         return value;
     }
 
-    /** Sets when the timer expires, once; {@code nanos} of the timer's clock, and 0 disarms it. */
-    public static void setItimerspec(MemorySegment itimerspec, long nanos) {
-        itimerspec.set(JAVA_LONG, VALUE_SEC, nanos / 1_000_000_000);
-        itimerspec.set(JAVA_LONG, VALUE_NSEC, nanos % 1_000_000_000);
-    }
-
     /** Builds a message for sendmsg(2). The data is not copied, so the caller may change it. */
     public static MemorySegment message(Arena arena, MemorySegment data, MemorySegment destination) {
         return message(arena, data, destination, MemorySegment.NULL);
@@ -301,40 +282,6 @@ public final class Layouts {
     /** How much control data recvmsg(2) wrote. */
     static long controlLength(MemorySegment message) {
         return message.get(JAVA_LONG, MSG_CONTROLLEN);
-    }
-
-    /** A message for recvmsg(2), which also returns when the kernel received it. */
-    public static final class Inbox {
-        private final MemorySegment message;
-        private final ControlData control;
-        private long stampNanos;
-
-        /** @param buffer takes the data */
-        public Inbox(Arena arena, MemorySegment buffer) {
-            this.control = new ControlData(arena);
-            this.message = message(arena, buffer, MemorySegment.NULL, control.segment());
-        }
-
-        /** Receives: the length, or -1. */
-        public int receive(int fd) {
-            resetLengths(message, 0, control.segment().byteSize());
-            int received = (int) Libc.recvmsg(fd, message, 0);
-            stampNanos = 0;
-            if (received >= 0) {
-                control.rewind(controlLength(message));
-                while (control.next()) {
-                    if (control.is(Linux.SOL_SOCKET, Linux.SO_TIMESTAMPNS, ControlData.TIME_BYTES)) {
-                        stampNanos = control.time();
-                    }
-                }
-            }
-            return received;
-        }
-
-        /** When the kernel received it, nanoseconds since 1970; 0 if it did not say. */
-        public long stampNanos() {
-            return stampNanos;
-        }
     }
 
     private static void putIpv4(MemorySegment segment, long offset, long ipv4) {

@@ -50,14 +50,10 @@ public final class Libc {
 
     private static final MethodHandle SOCKET = link("socket", ON_NUMBERS);
     private static final MethodHandle SETSOCKOPT = link("setsockopt", ON_NUMBERS);
-    private static final MethodHandle TIMERFD_CREATE = link("timerfd_create", ON_NUMBERS);
 
     private static final MethodHandle SCHED_SETSCHEDULER = link("sched_setscheduler", ON_NUMBERS);
 
-    private static final MethodHandle SEND_PACKET = linkWithoutErrno("sendmsg");
-    private static final MethodHandle SEND_PACKETS = linkWithoutErrno("sendmmsg");
     private static final MethodHandle RECEIVE_PACKET = linkWithoutErrno("recvmsg");
-    private static final MethodHandle TIMERFD_SETTIME = linkWithoutErrno("timerfd_settime");
 
     // No caller needs errno from these, so they use the signature without it.
     private static final MethodHandle SIGNAL = linkWithoutErrno("signal");
@@ -137,28 +133,11 @@ public final class Libc {
         }
     }
 
-    /** sendmsg(2) with a {@link Layouts#MSGHDR}: the number of bytes sent, or -errno. Repeats a failed call to get errno. */
+    /** sendmsg(2) with a {@link Layouts#MSGHDR}: the number of bytes sent, or -errno.  */
     public long sendmsg(int fd, MemorySegment message, int flags) {
         try {
-            long sent = (long) SEND_PACKET.invokeExact((long) fd, address(message), (long) flags, 0L);
-            return sent >= 0
-                    ? sent
-                    : orErrno((long) SENDMSG.invokeExact(
-                            callState, (long) fd, message, (long) flags, 0L, MemorySegment.NULL, 0L));
-        } catch (Throwable t) {
-            throw unexpected(t);
-        }
-    }
-
-    /**
-     * sendmmsg(2) of consecutive messages: how many were sent, or -1 without errno if the first one failed.
-     *
-     * @param messages an array of {@link Layouts#MMSGHDR}
-     * @param offset where the first one is, in bytes
-     */
-    public static int sendmmsg(int fd, MemorySegment messages, long offset, int count) {
-        try {
-            return (int) (long) SEND_PACKETS.invokeExact((long) fd, address(messages) + offset, (long) count, 0L);
+            return orErrno((long)
+                    SENDMSG.invokeExact(callState, (long) fd, message, (long) flags, 0L, MemorySegment.NULL, 0L));
         } catch (Throwable t) {
             throw unexpected(t);
         }
@@ -189,20 +168,6 @@ public final class Libc {
     /** close(2): 0, or -errno; the descriptor is gone in either case. */
     public int close(int fd) {
         return onBuffer(CLOSE, fd, MemorySegment.NULL, 0);
-    }
-
-    /** timerfd_create(2): the descriptor, or -errno. */
-    public int timerfdCreate(int clock, int flags) {
-        return onNumbers(TIMERFD_CREATE, clock, flags, 0, MemorySegment.NULL);
-    }
-
-    /** timerfd_settime(2) with a {@link Layouts#ITIMERSPEC}: 0, or -1 without the reason. */
-    public static int timerfdSettime(int fd, int flags, MemorySegment newValue) {
-        try {
-            return (int) (long) TIMERFD_SETTIME.invokeExact((long) fd, (long) flags, address(newValue), 0L);
-        } catch (Throwable t) {
-            throw unexpected(t);
-        }
     }
 
     /** sched_setscheduler(2) of a thread, 0 for the calling one: 0, or -errno. */

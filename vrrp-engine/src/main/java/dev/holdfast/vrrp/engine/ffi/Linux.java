@@ -22,7 +22,6 @@ public final class Linux {
     public static final int SO_ATTACH_FILTER = 26;
     public static final int SO_SNDBUFFORCE = 32;
     public static final int SO_RCVBUFFORCE = 33;
-    public static final int SO_TIMESTAMPNS = 35;
     public static final int SO_BINDTOIFINDEX = 62;
 
     public static final int IPPROTO_IP = 0;
@@ -65,10 +64,6 @@ public final class Linux {
     public static final int ETH_P_IP = 0x0800;
     public static final int ETH_P_ARP = 0x0806;
     public static final int ETH_P_IPV6 = 0x86DD;
-
-    public static final int TFD_NONBLOCK = 0x800;
-    public static final int TFD_CLOEXEC = 0x80000;
-    public static final int TFD_TIMER_ABSTIME = 1;
 
     public static final int SCHED_OTHER = 0;
     public static final int SCHED_RR = 2;

@@ -2,15 +2,11 @@ package dev.holdfast.vrrp.engine.host;
 
 import dev.holdfast.vrrp.engine.ffi.Libc;
 import dev.holdfast.vrrp.engine.netlink.NetlinkClient;
-import dev.holdfast.vrrp.engine.raw.SendBatch;
 
 /** The shared services that read and change this host's network. Use them only on the event loop. */
 public interface HostServices {
     /** Makes system calls. */
     Libc libc();
-
-    /** The queued advertisements. */
-    SendBatch outbox();
 
     /** The current links and addresses. */
     HostNetwork network();

@@ -293,7 +293,6 @@ public final class VirtualMacLink {
 
     private void forget() {
         if (socket != null) {
-            services.outbox().flush();
             socket.close();
             socket = null;
         }

@@ -1,10 +1,7 @@
 package dev.holdfast.vrrp.engine.loop;
 
 import dev.holdfast.vrrp.engine.ffi.BootClock;
-import dev.holdfast.vrrp.engine.ffi.Layouts;
 import dev.holdfast.vrrp.engine.ffi.Libc;
-import dev.holdfast.vrrp.engine.ffi.Linux;
-import dev.holdfast.vrrp.engine.ffi.SystemCallException;
 import dev.holdfast.vrrp.engine.status.EngineException;
 import io.netty.channel.IoEvent;
 import io.netty.channel.IoEventLoop;
@@ -15,44 +12,41 @@ import io.netty.channel.epoll.EpollIoHandle;
 import io.netty.channel.epoll.EpollIoHandler;
 import io.netty.channel.epoll.EpollIoOps;
 import io.netty.channel.unix.FileDescriptor;
-import java.lang.foreign.Arena;
-import java.lang.foreign.MemorySegment;
 import java.util.Queue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongConsumer;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One thread that waits for descriptors and for deadlines. Netty's epoll loop watches descriptors of ours directly, without
- * a channel around them, so nothing is allocated between the kernel and {@link Watched}. All deadlines share one timerfd:
- * exact to the timer hardware, and it wakes the loop like any other descriptor.
+ * The engine's event loop: a single Netty thread that runs tasks, timers and the handlers of file descriptors. Netty
+ * has no channel types for raw IP, packet or netlink sockets, so their descriptors are registered with epoll directly.
  */
-public final class EngineLoop implements DescriptorWatcher {
+public final class EngineLoop implements DescriptorWatcher, Timers {
     private static final Logger LOG = LoggerFactory.getLogger(EngineLoop.class);
-    private static final long STOP_LIMIT_SECONDS = 5;
+    private static final long SHUTDOWN_TIMEOUT_SECONDS = 5;
 
     /**
-     * The loop wakes up this long before a precise deadline, and then spins on the clock. Otherwise every failover would be late: by 50 to 150 us
-     * for the interrupt, the scheduler and epoll_wait. Spinning is rare, because each advertisement moves a BACKUP's deadline. It comes this close only
-     * before a failover.
+     * The pause before a timer fires again if its action has left the deadline in the past. Without it, such a timer
+     * would occupy a CPU at real-time priority.
      */
-    private static final long LEAD_NANOS = 1_000_000;
+    private static final long OVERDUE_RETRY_NANOS = 1_000_000;
 
     private final IoEventLoop loop;
-    private final DeadlineQueue deadlines = new DeadlineQueue(LEAD_NANOS, EngineLoop::now);
-    private Runnable atEndOfTurn = () -> {};
-    private @Nullable Timer timer;
+    private boolean timersStopped;
     private volatile boolean stopped;
 
     /**
-     * @param threads makes the loop's one thread
-     * @throws EngineException if epoll can't be used here
+     * @param threads creates the loop's thread
+     * @throws EngineException if epoll is not available on this platform
      */
     public EngineLoop(ThreadFactory threads) {
         // Netty also uses the JDK's linker, whose classes two threads should not initialize at once.
@@ -72,37 +66,18 @@ public final class EngineLoop implements DescriptorWatcher {
         };
     }
 
-    /** The engine's clock, in nanoseconds. It keeps running while the host is suspended. */
+    /** Returns the engine's clock, in nanoseconds. It keeps running while the host is suspended. */
     public static long now() {
         return BootClock.nanos();
     }
 
-    /** The deadline queue; use it only on the loop. */
-    public DeadlineQueue deadlines() {
-        return deadlines;
-    }
-
-    /** Sets the action that ends every turn (one task, descriptor event or timer event); call it on the loop. */
-    public void atEndOfTurn(Runnable work) {
-        atEndOfTurn = work;
-    }
-
-    /** Starts the timer; call it once, on the loop. */
-    public void openTimer(Libc libc, Arena arena) {
-        timer = new Timer(libc, arena);
-        timer.watch = watch(timer.fd, timer::fired);
-    }
-
-    /** Runs a task on the loop; the future completes there. After {@link #shutdown} it fails. */
+    /** Runs a task on the loop, and completes the future there. The future fails after {@link #shutdown}. */
     public <T extends @Nullable Object> CompletableFuture<T> call(Callable<T> task) {
         CompletableFuture<T> future = new CompletableFuture<>();
-        Runnable turn = () -> {
+        Runnable work = () -> {
             try {
-                T result = task.call();
-                endTurn();
-                future.complete(result);
+                future.complete(task.call());
             } catch (Throwable t) {
-                endTurn();
                 future.completeExceptionally(t);
             }
         };
@@ -110,14 +85,13 @@ public final class EngineLoop implements DescriptorWatcher {
             if (stopped) {
                 throw new RejectedExecutionException("stopped");
             }
-            loop.execute(turn);
+            loop.execute(work);
         } catch (RejectedExecutionException e) {
             future.completeExceptionally(new EngineException("the engine is stopped", e));
         }
         return future;
     }
 
-    /** Call it only on the loop. */
     @Override
     public Watch watch(int fd, Runnable onReadable) {
         Watched watch = new Watched(fd, onReadable);
@@ -131,25 +105,35 @@ public final class EngineLoop implements DescriptorWatcher {
         return watch;
     }
 
-    /** Runs the end-of-turn action and sets the timer to the earliest deadline. */
-    private void endTurn() {
-        atEndOfTurn.run();
-        Timer running = timer;
-        if (running != null) {
-            running.arm(deadlines.earliest());
+    @Override
+    public Timer create(LongSupplier deadline, LongConsumer action) {
+        return new ScheduledTimer(deadline, action);
+    }
+
+    /** Stops all timers permanently. Call this on the loop before you free memory that their actions use. */
+    public void stopTimers() {
+        timersStopped = true;
+    }
+
+    /** Runs an event handler, whose failure must not end the loop. */
+    private static void runHandler(Runnable handler) {
+        try {
+            handler.run();
+        } catch (RuntimeException e) {
+            LOG.error("An event loop task failed", e);
         }
     }
 
-    /** Ends the thread without waiting. Close all resources in an earlier task. */
+    /** Ends the thread without waiting for it. Close all resources in an earlier task. */
     public CompletableFuture<Void> shutdown() {
         stopped = true;
         CompletableFuture<Void> done = new CompletableFuture<>();
-        loop.shutdownGracefully(0, STOP_LIMIT_SECONDS, TimeUnit.SECONDS).addListener(f -> done.complete(null));
+        loop.shutdownGracefully(0, SHUTDOWN_TIMEOUT_SECONDS, TimeUnit.SECONDS).addListener(f -> done.complete(null));
         return done;
     }
 
-    /** A watched descriptor. */
-    final class Watched implements EpollIoHandle, Watch {
+    /** A descriptor's registration with Netty, which completes asynchronously. */
+    private static final class Watched implements EpollIoHandle, Watch {
         private final FileDescriptor fd;
         private final Runnable onReadable;
         private @Nullable IoRegistration registration;
@@ -160,12 +144,12 @@ public final class EngineLoop implements DescriptorWatcher {
             this.onReadable = onReadable;
         }
 
-        private void start(IoRegistration made) {
-            registration = made;
+        private void start(IoRegistration active) {
+            registration = active;
             if (ended) {
-                made.cancel();
+                active.cancel();
             } else {
-                made.submit(EpollIoOps.EPOLLIN);
+                active.submit(EpollIoOps.EPOLLIN);
             }
         }
 
@@ -176,88 +160,75 @@ public final class EngineLoop implements DescriptorWatcher {
 
         @Override
         public void handle(IoRegistration source, IoEvent event) {
-            if (ended) {
-                return;
+            if (!ended) {
+                runHandler(onReadable);
             }
-            try {
-                onReadable.run();
-            } catch (RuntimeException e) {
-                // A failed turn must not end the loop. The details were reported where it failed.
-                LOG.error("An event loop task failed", e);
-            }
-            endTurn();
         }
 
         @Override
         public void end() {
             ended = true;
-            IoRegistration made = registration;
-            if (made != null && made.isValid()) {
-                made.cancel();
+            IoRegistration active = registration;
+            if (active != null && active.isValid()) {
+                active.cancel();
             }
         }
 
-        /** Netty is closing down: the descriptor's owner closes it. */
+        /** Called when Netty shuts down. The descriptor stays open, because its owner closes it. */
         @Override
         public void close() {
             end();
         }
     }
 
-    /** The timerfd that carries the earliest deadline. */
-    private final class Timer {
-        private final Libc libc;
-        private final int fd;
-        private final MemorySegment setting;
-        private @Nullable Watch watch;
-        private long armedNanos = Long.MAX_VALUE;
-        private boolean fired;
+    /**
+     * A timer on Netty's scheduler. Netty's clock stops while the host is suspended, so a timer can fire late after a
+     * resume. Its action then sees the full delay, because it receives the time of {@link #now}.
+     */
+    private final class ScheduledTimer implements Timer {
+        private final LongSupplier deadline;
+        private final LongConsumer action;
+        private @Nullable Future<?> scheduled;
+        private long scheduledAtNanos = Long.MAX_VALUE;
+        private long notBeforeNanos = Long.MIN_VALUE;
 
-        Timer(Libc libc, Arena arena) {
-            this.libc = libc;
-            this.setting = arena.allocate(Layouts.ITIMERSPEC);
-            this.fd = SystemCallException.check(
-                    "cannot create a timer", libc.timerfdCreate(BootClock.ID, Linux.TFD_NONBLOCK | Linux.TFD_CLOEXEC));
+        ScheduledTimer(LongSupplier deadline, LongConsumer action) {
+            this.deadline = deadline;
+            this.action = action;
         }
 
-        void fired() {
-            fired = true;
-            long preciseDeadline = deadlines.nextPreciseDeadline(now());
+        @Override
+        public void update() {
+            long at = Math.max(deadline.getAsLong(), notBeforeNanos);
+            // A postponed deadline needs no new task, because fire() checks the deadline again.
+            if (at < scheduledAtNanos && !timersStopped) {
+                cancel();
+                long now = now();
+                scheduled = loop.schedule(this::fire, Math.max(at, now) - now, TimeUnit.NANOSECONDS);
+                scheduledAtNanos = at;
+            }
+        }
+
+        @Override
+        public void cancel() {
+            if (scheduled != null) {
+                scheduled.cancel(/* mayInterruptIfRunning= */ false);
+                scheduled = null;
+            }
+            scheduledAtNanos = Long.MAX_VALUE;
+        }
+
+        private void fire() {
             long now = now();
-            while (now < preciseDeadline) {
-                Thread.onSpinWait();
-                now = now();
+            if (deadline.getAsLong() <= now && !timersStopped) {
+                runHandler(() -> action.accept(now));
+                notBeforeNanos = deadline.getAsLong() <= now ? now + OVERDUE_RETRY_NANOS : Long.MIN_VALUE;
             }
-            deadlines.expireDue(now);
-        }
-
-        /**
-         * A deadline that moved to a later time leaves the timer as it is: one early wake-up costs less than a system call
-         * for each advertisement. Setting a timer that has fired also clears its readiness, so it is never read.
-         */
-        void arm(long deadline) {
-            if (!fired && deadline >= armedNanos) {
-                return;
+            // Unless the action has canceled this timer, schedule its next deadline.
+            if (scheduled != null) {
+                cancel();
+                update();
             }
-            armedNanos = deadline;
-            fired = false;
-            Layouts.setItimerspec(setting, deadline == Long.MAX_VALUE ? 0 : Math.max(1, deadline));
-            Libc.timerfdSettime(fd, Linux.TFD_TIMER_ABSTIME, setting);
-        }
-
-        void close() {
-            if (watch != null) {
-                watch.end();
-            }
-            libc.close(fd);
-        }
-    }
-
-    /** Ends the timer; on the loop, before {@link #shutdown}. */
-    public void closeTimer() {
-        if (timer != null) {
-            timer.close();
-            timer = null;
         }
     }
 }

@@ -4,14 +4,14 @@ package dev.holdfast.vrrp.engine.loop;
  * Detects a packet flood on a socket and makes the kernel drop the packets for a moment, which costs much less than
  * reading them. Lasting traffic is still seen between the pauses. Use it only on the event loop.
  */
-public final class FloodLimiter extends DeadlineQueue.Entry {
+public final class FloodLimiter {
     /** Several times what 255 instances announce at a failover. */
     public static final int MAX_PER_SECOND = 4096;
 
     static final long BLOCK_NANOS = 2_000_000_000L;
     private static final long SECOND = 1_000_000_000L;
 
-    private final DeadlineQueue deadlines;
+    private final Timers.Timer unblockTimer;
     private final Runnable block;
     private final Runnable unblock;
     private long secondEnds = Long.MIN_VALUE;
@@ -22,8 +22,8 @@ public final class FloodLimiter extends DeadlineQueue.Entry {
      * @param block makes the kernel drop the flood; called again if the flood continues
      * @param unblock undoes it
      */
-    public FloodLimiter(DeadlineQueue deadlines, Runnable block, Runnable unblock) {
-        this.deadlines = deadlines;
+    public FloodLimiter(Timers timers, Runnable block, Runnable unblock) {
+        this.unblockTimer = timers.create(() -> unblockAtNanos, this::endBlock);
         this.block = block;
         this.unblock = unblock;
     }
@@ -38,19 +38,13 @@ public final class FloodLimiter extends DeadlineQueue.Entry {
             count = 0;
             if (unblockAtNanos == Long.MAX_VALUE) {
                 unblockAtNanos = now + BLOCK_NANOS;
-                deadlines.update(this);
+                unblockTimer.update();
             }
             block.run();
         }
     }
 
-    @Override
-    protected long deadlineNanos() {
-        return unblockAtNanos;
-    }
-
-    @Override
-    protected void expire(long now) {
+    private void endBlock(long now) {
         unblockAtNanos = Long.MAX_VALUE;
         secondEnds = now;
         unblock.run();

@@ -38,7 +38,7 @@ public final class AddressClaimDispatcher {
         FamilyListener(IpFamily family) {
             this.family = family;
             this.floodLimiter =
-                    new FloodLimiter(services.deadlines(), () -> listenFor(List.of()), () -> listenFor(addresses()));
+                    new FloodLimiter(services.timers(), () -> listenFor(List.of()), () -> listenFor(addresses()));
         }
 
         private List<IpAddress> addresses() {
@@ -66,7 +66,7 @@ public final class AddressClaimDispatcher {
             List<IpAddress> addresses = addresses();
             AddressClaimSocket open = listener;
             if (open == null && !addresses.isEmpty()) {
-                open = services.sockets().claims(family, ifindex);
+                open = AddressClaimSocket.open(services.libc(), family, ifindex);
                 listener = open;
                 watch = services.watches().watch(open.fd(), this::drain);
             }

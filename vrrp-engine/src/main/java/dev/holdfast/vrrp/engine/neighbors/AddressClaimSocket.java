@@ -37,6 +37,18 @@ public abstract sealed class AddressClaimSocket implements AutoCloseable
         this.fd = libc.socket(domain, Linux.SOCK_RAW | Linux.SOCK_NONBLOCK | Linux.SOCK_CLOEXEC, protocol);
     }
 
+    /**
+     * Opens a socket for the claims of one address family.
+     *
+     * @throws SystemCallException if a system call fails, in which case nothing is left open
+     */
+    static AddressClaimSocket open(Libc libc, IpFamily family, int ifindex) {
+        return switch (family) {
+            case IPV4 -> new ArpListener(libc, ifindex);
+            case IPV6 -> new NeighborAdvertisementListener(libc, ifindex);
+        };
+    }
+
     /** Listens only for claims to these addresses, which must be of its family. */
     public abstract void listenFor(Collection<IpAddress> addresses);
 
@@ -69,11 +81,5 @@ public abstract sealed class AddressClaimSocket implements AutoCloseable
             libc.close(fd);
         }
         arena.close();
-    }
-
-    /** Opens the sockets that listen for other hosts' claims to addresses. */
-    public interface AddressClaimSocketFactory {
-        /** Opens one, or throws {@link SystemCallException} and leaves nothing open. */
-        AddressClaimSocket claims(IpFamily family, int ifindex);
     }
 }

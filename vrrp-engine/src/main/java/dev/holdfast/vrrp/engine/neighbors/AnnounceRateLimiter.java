@@ -1,6 +1,6 @@
 package dev.holdfast.vrrp.engine.neighbors;
 
-import dev.holdfast.vrrp.engine.loop.DeadlineQueue;
+import dev.holdfast.vrrp.engine.loop.Timers;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.net.IpFamily;
 import java.util.ArrayDeque;
@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * Sends the announcements of all instances within the host's rate limit and the interfaces' intervals. Waiting
  * announcements keep their order, but new ones go before repetitions. None is dropped.
  */
-public final class AnnounceRateLimiter extends DeadlineQueue.Entry {
+public final class AnnounceRateLimiter {
     /** The smallest limit: one gratuitous ARP is two frames, and half of the limit goes at once. */
     public static final int MIN_PER_SECOND = 10;
 
@@ -53,14 +53,14 @@ public final class AnnounceRateLimiter extends DeadlineQueue.Entry {
      */
     private static final long REFRESH_NANOS = 20_000_000;
 
-    private final DeadlineQueue deadlines;
+    private final Timers.Timer timer;
     private final TokenBucket budget = new TokenBucket(DEFAULT_PER_SECOND);
     private final Map<LaneKey, Lane> lanes = new LinkedHashMap<>();
     private long refreshedUntilNanos = Long.MIN_VALUE;
 
     /** Starts with the default rate limit. */
-    public AnnounceRateLimiter(DeadlineQueue deadlines) {
-        this.deadlines = deadlines;
+    public AnnounceRateLimiter(Timers timers) {
+        this.timer = timers.create(this::deadlineNanos, this::sendDue);
     }
 
     /**
@@ -70,7 +70,7 @@ public final class AnnounceRateLimiter extends DeadlineQueue.Entry {
      */
     public void limit(int framesPerSecond) {
         budget.limit(framesPerSecond);
-        deadlines.update(this);
+        timer.update();
     }
 
     /** Announces at once if the limits allow it, else queues. Call it during a turn of an instance that is MASTER. */
@@ -82,7 +82,7 @@ public final class AnnounceRateLimiter extends DeadlineQueue.Entry {
             sent(now, lane, announcement, announcement.voice().send(announcement.vip()));
         } else {
             (initial ? lane.initial : lane.repetitions).add(announcement);
-            deadlines.update(this);
+            timer.update();
         }
     }
 
@@ -122,8 +122,7 @@ public final class AnnounceRateLimiter extends DeadlineQueue.Entry {
         return queue.stream().anyMatch(waiting -> waiting.voice().equals(sender));
     }
 
-    @Override
-    protected long deadlineNanos() {
+    private long deadlineNanos() {
         long free = Long.MAX_VALUE;
         for (Lane lane : lanes.values()) {
             if (!lane.isEmpty()) {
@@ -133,8 +132,7 @@ public final class AnnounceRateLimiter extends DeadlineQueue.Entry {
         return free == Long.MAX_VALUE ? free : Math.max(free, budget.readyNanos());
     }
 
-    @Override
-    protected void expire(long now) {
+    private void sendDue(long now) {
         while (budget.readyNanos() <= now) {
             Lane lane = next(now, true);
             boolean initial = lane != null;

@@ -1,23 +1,23 @@
 package dev.holdfast.vrrp.engine.neighbors;
 
+import dev.holdfast.vrrp.engine.ffi.Libc;
 import dev.holdfast.vrrp.engine.host.HostNetwork;
-import dev.holdfast.vrrp.engine.loop.DeadlineQueue;
 import dev.holdfast.vrrp.engine.loop.DescriptorWatcher;
-import dev.holdfast.vrrp.engine.neighbors.AddressClaimSocket.AddressClaimSocketFactory;
+import dev.holdfast.vrrp.engine.loop.Timers;
 import dev.holdfast.vrrp.engine.status.SafeListener;
 import dev.holdfast.vrrp.net.IpAddress;
 import java.util.function.BiPredicate;
 
 /** The shared services for announcements and conflict detection. Use them only on the event loop. */
 public interface NeighborServices {
-    /** The deadline queue. */
-    DeadlineQueue deadlines();
+    /** Makes system calls. */
+    Libc libc();
+
+    /** Creates timers on the event loop. */
+    Timers timers();
 
     /** Watches descriptors for input. */
     DescriptorWatcher watches();
-
-    /** Opens listening sockets. */
-    AddressClaimSocketFactory sockets();
 
     /** The current links and addresses. */
     HostNetwork network();

@@ -12,6 +12,7 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,7 +24,7 @@ public final class AdvertisementFrames implements AutoCloseable {
     private static final int NANOS_PER_MILLI = 1_000_000;
 
     private final Arena arena = Arena.ofConfined();
-    private final SendBatch.Message[] messages;
+    private final MemorySegment[] messages;
     private final ByteBuffer[] contents;
     private final IpAddress source;
     private final List<IpAddress> destinations;
@@ -53,19 +54,14 @@ public final class AdvertisementFrames implements AutoCloseable {
      * @param advertisement the content
      * @param addressing the source and the destinations
      * @param hmac what signs it; null if nothing does
-     * @param sender is notified of send errors
      */
-    public AdvertisementFrames(
-            Advertisement advertisement,
-            Addressing addressing,
-            @Nullable HmacAuthentication hmac,
-            SendBatch.Sender sender) {
+    public AdvertisementFrames(Advertisement advertisement, Addressing addressing, @Nullable HmacAuthentication hmac) {
         boolean signs = hmac != null && hmac.trailerLength() > 0;
         int length = AdvertisementWriter.length(advertisement) + (signs ? HmacAuthentication.TRAILER_LENGTH : 0);
         this.source = addressing.source();
         this.destinations = addressing.destinations();
         this.hmac = signs ? hmac : null;
-        this.messages = new SendBatch.Message[destinations.size()];
+        this.messages = new MemorySegment[destinations.size()];
         this.contents = new ByteBuffer[destinations.size()];
         for (int i = 0; i < messages.length; i++) {
             IpAddress destination = destinations.get(i);
@@ -80,7 +76,7 @@ public final class AdvertisementFrames implements AutoCloseable {
                             : destination,
                     addressing.pseudoHeader(),
                     contents[i].duplicate());
-            messages[i] = new SendBatch.Message(message(data, destination, addressing), sender);
+            messages[i] = message(data, destination, addressing);
         }
     }
 
@@ -112,14 +108,25 @@ public final class AdvertisementFrames implements AutoCloseable {
         return messages.length;
     }
 
-    /** Queues it for every destination. */
-    public void post(SendBatch outbox, RawSocket socket) {
+    /**
+     * Sends the advertisement to every destination, even if some of them fail.
+     *
+     * @param onFailure receives the negated errno of each failure
+     * @return the number of destinations that failed
+     */
+    public int send(RawSocket socket, IntConsumer onFailure) {
         if (hmac != null) {
             sign(hmac);
         }
-        for (SendBatch.Message message : messages) {
-            outbox.post(socket, message);
+        int failures = 0;
+        for (MemorySegment message : messages) {
+            long result = socket.send(message);
+            if (result < 0) {
+                failures++;
+                onFailure.accept((int) result);
+            }
         }
+        return failures;
     }
 
     /** Signs once and copies the trailer, because all peers must see the same sequence number. */

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /** The IPv4 socket. Sent and received data include the IP header, raw(7). */
 sealed class Ipv4Socket extends RawSocket permits OwnerAdvertisementSocket {
     private final Ipv4Header header = new Ipv4Header();
-    private final Layouts.Inbox inbox = new Layouts.Inbox(arena, buffer);
+    private final MemorySegment message = Layouts.message(arena, buffer, MemorySegment.NULL);
 
     Ipv4Socket(Libc libc, int ifindex) {
         this(libc, socket(libc, Linux.AF_INET), ifindex);
@@ -52,14 +52,9 @@ sealed class Ipv4Socket extends RawSocket permits OwnerAdvertisementSocket {
 
     @Override
     public int receive() {
-        int received = inbox.receive(fd);
+        int received = (int) Libc.recvmsg(fd, message, 0);
         bytes.clear().limit(Math.max(0, received));
         return received;
-    }
-
-    @Override
-    long stampNanos() {
-        return inbox.stampNanos();
     }
 
     @Override

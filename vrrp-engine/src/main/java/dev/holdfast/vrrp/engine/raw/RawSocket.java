@@ -1,6 +1,5 @@
 package dev.holdfast.vrrp.engine.raw;
 
-import dev.holdfast.vrrp.engine.ffi.BootClock;
 import dev.holdfast.vrrp.engine.ffi.Bpf;
 import dev.holdfast.vrrp.engine.ffi.Libc;
 import dev.holdfast.vrrp.engine.ffi.Linux;
@@ -32,9 +31,6 @@ public abstract sealed class RawSocket implements ReceivedDatagram, AutoCloseabl
      * That is the whole default buffer. This limit leaves room beside dozens of dead peers, and reserves no memory.
      */
     private static final int SEND_BUFFER = 8 * 1024 * 1024;
-
-    /** Far longer than the normal delay of the event loop, and far shorter than any Master_Down_Interval. */
-    private static final long MAX_TIMESTAMP_AGE_NANOS = 5_000_000;
 
     /** Internetwork control (RFC 9568 section 5.1.1 leaves it open, keepalived does the same). */
     static final int TRAFFIC_CLASS_CONTROL = 0xC0;
@@ -80,7 +76,6 @@ public abstract sealed class RawSocket implements ReceivedDatagram, AutoCloseabl
             socket.set("bound to the interface", Linux.SOL_SOCKET, Linux.SO_BINDTOIFINDEX, ifindex);
             socket.configure();
             // The remaining options are optional; advertisements work without them.
-            libc.setsockopt(socket.fd, Linux.SOL_SOCKET, Linux.SO_TIMESTAMPNS, 1);
             libc.setsockopt(socket.fd, Linux.SOL_SOCKET, Linux.SO_PRIORITY, PRIORITY_CONTROL);
             libc.setsockopt(socket.fd, Linux.SOL_SOCKET, Linux.SO_SNDBUFFORCE, SEND_BUFFER);
             libc.setsockopt(socket.fd, Linux.SOL_SOCKET, Linux.SO_RCVBUFFORCE, RECEIVE_BUFFER);
@@ -189,24 +184,9 @@ public abstract sealed class RawSocket implements ReceivedDatagram, AutoCloseabl
      */
     public abstract int receive();
 
-    /** The kernel's timestamp of the last datagram, nanoseconds since 1970; 0 if there is none. */
-    abstract long stampNanos();
-
-    /**
-     * The arrival time of the last datagram, slightly before {@code now}. Returns {@code now} if the datagram waited
-     * long or the wall clock was set meanwhile.
-     *
-     * @param now by {@link BootClock}
-     */
-    public final long arrivedNanos(long now) {
-        long stamp = stampNanos();
-        long age = stamp == 0 ? 0 : BootClock.wallNanos() - stamp;
-        if (age <= 0 || age >= MAX_TIMESTAMP_AGE_NANOS) {
-            return now;
-        }
-        // Read the clock again: with the caller's older time the arrival would be too early, and so would a failover.
-        // The wall clock is read first, so any error makes the result later.
-        return Math.min(now, BootClock.nanos() - age);
+    /** Sends a {@code struct msghdr}, and returns the number of bytes sent, or -errno. */
+    final long send(MemorySegment message) {
+        return libc.sendmsg(fd, message, 0);
     }
 
     /**

@@ -23,10 +23,8 @@ class LayoutsTest {
                 Arguments.of("sockaddr_un", Layouts.SOCKADDR_UN, 110),
                 Arguments.of("ip_mreqn", Layouts.IP_MREQN, 12),
                 Arguments.of("timeval", Layouts.TIMEVAL, 16),
-                Arguments.of("itimerspec", Layouts.ITIMERSPEC, 32),
                 Arguments.of("iovec", Layouts.IOVEC, 16),
                 Arguments.of("msghdr", Layouts.MSGHDR, 56),
-                Arguments.of("mmsghdr", Layouts.MMSGHDR, 64),
                 Arguments.of("CMSG_SPACE(sizeof(in_pktinfo))", Layouts.CMSG_PKTINFO, 32),
                 Arguments.of("CMSG_SPACE(sizeof(int))", Layouts.CMSG_INT, 24));
     }

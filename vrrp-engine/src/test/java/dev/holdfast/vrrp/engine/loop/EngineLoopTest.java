@@ -2,22 +2,25 @@ package dev.holdfast.vrrp.engine.loop;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.holdfast.vrrp.engine.ffi.Libc;
-import java.lang.foreign.Arena;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Collections;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 @Timeout(60)
 class EngineLoopTest {
@@ -25,57 +28,33 @@ class EngineLoopTest {
 
     private final EngineLoop loop = new EngineLoop(work -> new Thread(work, "loop-test"));
 
-    @BeforeEach
-    void openTimer() {
-        loop.call(() -> {
-                    loop.openTimer(new Libc(Arena.ofAuto()), Arena.ofAuto());
-                    return true;
-                })
-                .join();
-    }
-
     @AfterEach
-    void end() {
-        loop.call(() -> {
-                    loop.closeTimer();
-                    return true;
-                })
-                .exceptionally(_ -> true)
-                .join();
+    void shutDown() {
         loop.shutdown().join();
     }
 
-    /** A deadline that says when it was met. */
-    private static final class Once extends DeadlineQueue.Entry {
+    /** A timer that fires once, and records when. */
+    private final class Once {
         private long deadline;
-        private boolean pressing;
         private final CompletableFuture<Long> met = new CompletableFuture<>();
+        private final Timers.Timer timer = loop.create(() -> deadline, this::expire);
 
-        @Override
-        protected long deadlineNanos() {
-            return deadline;
-        }
-
-        @Override
-        protected boolean isPrecise() {
-            return pressing;
-        }
-
-        @Override
-        protected void expire(long now) {
+        private void expire(long now) {
             deadline = Long.MAX_VALUE;
             met.complete(now);
+        }
+
+        /** Sets the deadline, and returns it. Call this on the loop. */
+        long setIn(long millis) {
+            deadline = EngineLoop.now() + millis * MILLI;
+            timer.update();
+            return deadline;
         }
     }
 
     private Once in(long millis) {
         Once once = new Once();
-        loop.call(() -> {
-                    once.deadline = EngineLoop.now() + millis * MILLI;
-                    loop.deadlines().update(once);
-                    return true;
-                })
-                .join();
+        loop.call(() -> once.setIn(millis)).join();
         return once;
     }
 
@@ -86,20 +65,48 @@ class EngineLoopTest {
         assertThat(met - before).isBetween(50 * MILLI, 5_000 * MILLI);
     }
 
+    @ParameterizedTest
+    @CsvSource({"1, 50", "60000, 50"})
+    void followsMovedDeadline(long firstMillis, long secondMillis) throws Exception {
+        Once once = new Once();
+        long deadline = loop.call(() -> {
+                    once.setIn(firstMillis);
+                    return once.setIn(secondMillis);
+                })
+                .join();
+
+        assertThat(once.met.get(10, TimeUnit.SECONDS)).isGreaterThanOrEqualTo(deadline);
+    }
+
     @Test
-    void neverExpiresPreciseDeadlineEarly() throws Exception {
-        for (int i = 1; i <= 20; i++) {
-            Once once = new Once();
-            once.pressing = true;
-            long at = EngineLoop.now() + i * MILLI / 4;
-            loop.call(() -> {
-                        once.deadline = at;
-                        loop.deadlines().update(once);
-                        return true;
-                    })
-                    .join();
-            assertThat(once.met.get(10, TimeUnit.SECONDS)).isGreaterThanOrEqualTo(at);
-        }
+    void canceledTimerDoesNotFire() throws Exception {
+        Once canceled = new Once();
+        loop.call(() -> {
+                    canceled.setIn(1);
+                    canceled.timer.cancel();
+                    return true;
+                })
+                .join();
+
+        in(20).met.get(10, TimeUnit.SECONDS);
+        assertThat(canceled.met).isNotDone();
+    }
+
+    @Test
+    void retriesFailingOverdueTimerOncePerMillisecond() throws Exception {
+        BlockingQueue<Long> firings = new LinkedBlockingQueue<>();
+        Timers.Timer timer = loop.create(() -> firings.size() < 3 ? 0 : Long.MAX_VALUE, now -> {
+            firings.add(now);
+            throw new IllegalStateException("on purpose");
+        });
+        loop.call(() -> {
+                    timer.update();
+                    return true;
+                })
+                .join();
+
+        await().until(() -> firings.size() == 3);
+        assertThat(Collections.max(firings) - Collections.min(firings)).isGreaterThanOrEqualTo(2 * MILLI);
     }
 
     @Test
@@ -116,7 +123,7 @@ class EngineLoopTest {
     }
 
     /** Wakes the loop often, and records the most CPU time that the loop used between two wake-ups. */
-    private static final class Ticker extends DeadlineQueue.Entry {
+    private static final class Ticker {
         private static final long INTERVAL = MILLI / 10;
 
         private long deadline;
@@ -128,13 +135,7 @@ class EngineLoopTest {
             return ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime();
         }
 
-        @Override
-        protected long deadlineNanos() {
-            return deadline;
-        }
-
-        @Override
-        protected void expire(long now) {
+        void expire(long now) {
             long before = cpuNanos;
             cpuNanos = cpuNanos();
             mostCpuNanos = Math.max(mostCpuNanos, cpuNanos - before);
@@ -158,7 +159,7 @@ class EngineLoopTest {
         Ticker ticker = loop.call(() -> {
                     pinToOneCpu();
                     Ticker started = new Ticker();
-                    loop.deadlines().update(started);
+                    loop.create(() -> started.deadline, started::expire).update();
                     return started;
                 })
                 .join();

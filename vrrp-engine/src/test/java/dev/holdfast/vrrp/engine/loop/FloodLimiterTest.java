@@ -10,8 +10,8 @@ class FloodLimiterTest {
     private static final long SECOND = 1_000_000_000;
 
     private final List<String> done = new ArrayList<>();
-    private final DeadlineQueue deadlines = new DeadlineQueue(0, () -> 0);
-    private final FloodLimiter gate = new FloodLimiter(deadlines, () -> done.add("shut"), () -> done.add("open"));
+    private final ManualTimers timers = new ManualTimers();
+    private final FloodLimiter gate = new FloodLimiter(timers, () -> done.add("shut"), () -> done.add("open"));
 
     private void pass(int count, long now) {
         for (int i = 0; i < count; i++) {
@@ -31,7 +31,7 @@ class FloodLimiterTest {
     void blocksFloodBrieflyAndAgainIfItContinues() {
         pass(FloodLimiter.MAX_PER_SECOND + 1, SECOND);
         assertThat(done).containsExactly("shut");
-        deadlines.expireDue(SECOND + FloodLimiter.BLOCK_NANOS);
+        timers.advanceTo(SECOND + FloodLimiter.BLOCK_NANOS);
         assertThat(done).containsExactly("shut", "open");
         pass(FloodLimiter.MAX_PER_SECOND + 1, SECOND + FloodLimiter.BLOCK_NANOS);
         assertThat(done).containsExactly("shut", "open", "shut");
@@ -40,7 +40,7 @@ class FloodLimiterTest {
     @Test
     void blocksAgainIfFloodPassesBlock() {
         pass(2 * (FloodLimiter.MAX_PER_SECOND + 1), SECOND);
-        deadlines.expireDue(SECOND + FloodLimiter.BLOCK_NANOS);
+        timers.advanceTo(SECOND + FloodLimiter.BLOCK_NANOS);
         assertThat(done).containsExactly("shut", "shut", "open");
     }
 }

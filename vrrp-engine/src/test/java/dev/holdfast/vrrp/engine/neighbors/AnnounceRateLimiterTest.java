@@ -2,14 +2,14 @@ package dev.holdfast.vrrp.engine.neighbors;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.vrrp.engine.loop.DeadlineQueue;
+import dev.holdfast.vrrp.engine.loop.ManualTimers;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 class AnnounceRateLimiterTest {
     private static final long SECOND = Duration.ofSeconds(1).toNanos();
 
-    private final AnnounceRateLimiter pacer = new AnnounceRateLimiter(new DeadlineQueue(0, () -> 0));
+    private final AnnounceRateLimiter pacer = new AnnounceRateLimiter(new ManualTimers());
 
     @Test
     void refreshesFiftyAddressesPerSecondAtAnyCount() {
