@@ -6,18 +6,21 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** Checks that CPU load causes no spurious failovers, by running one busy loop per core, and at least two. */
-record BusyCores() implements Benchmark {
-    private static final int INTERVAL_MILLIS = 100;
+/**
+ * Checks that CPU load causes no spurious failovers, by running one busy loop per core, and at least two.
+ *
+ * @param intervalMillis the VRRPv3 advertisement interval
+ */
+record BusyCores(int intervalMillis) implements Benchmark {
 
     @Override
     public String key() {
-        return "busy-cores";
+        return "busy-cores-" + intervalMillis + "ms";
     }
 
     @Override
     public String title() {
-        return "a busy loop on every core, v3, 100 ms advertisements";
+        return "a busy loop on every core, v3, " + intervalMillis + " ms advertisements";
     }
 
     @Override
@@ -29,7 +32,7 @@ record BusyCores() implements Benchmark {
 
     @Override
     public Map<String, Reading> measure(Contender contender, Plan plan) {
-        try (Pair pair = new Pair(contender, RouterConfig.one(3, INTERVAL_MILLIS, Pair.LOW))) {
+        try (Pair pair = new Pair(contender, RouterConfig.one(3, intervalMillis, Pair.LOW))) {
             Running master = pair.launchHigh();
             Running backup = pair.launchLow();
             pair.awaitSettled();

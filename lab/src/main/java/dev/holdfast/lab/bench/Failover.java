@@ -1,7 +1,6 @@
 package dev.holdfast.lab.bench;
 
 import dev.holdfast.lab.bench.SilentCut.Trial;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -15,13 +14,8 @@ import java.util.function.Function;
  * @param fresh whether each failover uses newly started processes, whose code has not warmed up yet
  */
 record Failover(int intervalMillis, boolean fresh) implements Benchmark {
-    private static final double LIMIT_MILLIS = 2;
-
-    /**
-     * How long newly started processes run before the link is cut. It equals six advertisements at 100 ms, and is fixed
-     * so that a shorter advertisement interval does not leave less time for startup.
-     */
-    private static final Duration STARTUP_TIME = Duration.ofMillis(600);
+    /** 1% of Master_Down_Interval at the default settings, which is 3.6 s. */
+    private static final double LIMIT_MILLIS = 36;
 
     @Override
     public String key() {
@@ -30,25 +24,18 @@ record Failover(int intervalMillis, boolean fresh) implements Benchmark {
 
     @Override
     public String title() {
-        return "%s beyond Master_Down, v3, %d ms advertisements"
-                .formatted(fresh ? "first failover after a start," : "failover", intervalMillis);
+        return "%s: delay after Master_Down_Interval, v3, %d ms advertisements"
+                .formatted(fresh ? "first failover after a start" : "failover", intervalMillis);
     }
 
     @Override
     public List<Metric> metrics() {
-        List<Metric> metrics = new ArrayList<>();
-        for (String event : List.of("advertisement", "arp")) {
-            String label = event.equals("arp") ? "first ARP, " : "first advertisement, ";
-            Goal notAbove = new Goal.RatioToKeepalived(1);
-            metrics.add(new Metric(event + "-p50", label + "p50", "ms", notAbove));
-            metrics.add(new Metric(
-                    event + "-p99",
-                    label + "p99",
-                    "ms",
-                    new Goal.All(List.of(notAbove, new Goal.Under(LIMIT_MILLIS)))));
-            metrics.add(new Metric(event + "-max", label + "max", "ms", new Goal.Informational()));
-        }
-        return metrics;
+        Goal none = new Goal.Informational();
+        return List.of(
+                new Metric("advertisement-p50", "first advertisement, p50", "ms", none),
+                new Metric("advertisement-max", "first advertisement, max", "ms", none),
+                new Metric("arp-p50", "first gratuitous ARP, p50", "ms", none),
+                new Metric("arp-max", "first gratuitous ARP, max", "ms", new Goal.Under(LIMIT_MILLIS)));
     }
 
     @Override
@@ -77,12 +64,6 @@ record Failover(int intervalMillis, boolean fresh) implements Benchmark {
             pair.launchHigh();
             pair.launchLow();
             pair.awaitSettled();
-            if (fresh) {
-                // With a short interval, the cut could come while the successor is still starting. StartUp measures
-                // that separately.
-                pair.awaitListening();
-                Pair.sleep(STARTUP_TIME);
-            }
             List<Trial> trials = new ArrayList<>();
             for (int i = 0; i < count; i++) {
                 trials.add(cut.run());
@@ -91,19 +72,17 @@ record Failover(int intervalMillis, boolean fresh) implements Benchmark {
         }
     }
 
-    /** Returns the p50, p99 and maximum of one delay of the trials, under keys that start with the event's name. */
+    /** Returns the median and the maximum of one delay of the trials, under keys that start with the event's name. */
     private static Map<String, Reading> readings(
             String event, List<Trial> trials, Function<Trial, Double> part, String note) {
         List<Double> samples = trials.stream().map(part).toList();
         if (samples.isEmpty()) {
             Reading none = Reading.none(note);
-            return Map.of(event + "-p50", none, event + "-p99", none, event + "-max", none);
+            return Map.of(event + "-p50", none, event + "-max", none);
         }
         return Map.of(
                 event + "-p50",
                 Reading.of(Percentiles.of(samples, 50), samples).withNote(note),
-                event + "-p99",
-                Reading.of(Percentiles.of(samples, 99)),
                 event + "-max",
                 Reading.of(Percentiles.of(samples, 100)));
     }

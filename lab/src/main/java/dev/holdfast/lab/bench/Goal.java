@@ -1,9 +1,7 @@
 package dev.holdfast.lab.bench;
 
-import java.util.List;
 import java.util.Locale;
 import java.util.OptionalDouble;
-import java.util.stream.Collectors;
 
 /** The target that Holdfast should meet for a metric, either in absolute terms or relative to keepalived. */
 sealed interface Goal {
@@ -103,23 +101,6 @@ sealed interface Goal {
         @Override
         public String text() {
             return "at most " + Numbers.text(margin) + " above keepalived's";
-        }
-    }
-
-    /** Requires all the goals. If one is missed, so is the combination, even if others are unknown. */
-    record All(List<Goal> goals) implements Goal {
-        @Override
-        public Verdict evaluate(OptionalDouble ours, OptionalDouble theirs) {
-            List<Verdict> verdicts =
-                    goals.stream().map(goal -> goal.evaluate(ours, theirs)).toList();
-            return verdicts.contains(Verdict.MISSED)
-                    ? Verdict.MISSED
-                    : verdicts.contains(Verdict.UNKNOWN) ? Verdict.UNKNOWN : Verdict.MET;
-        }
-
-        @Override
-        public String text() {
-            return goals.stream().map(Goal::text).collect(Collectors.joining(", "));
         }
     }
 

@@ -58,17 +58,6 @@ final class Pair implements AutoCloseable {
                 () -> held(high) == config.instances() && held(low) == 0);
     }
 
-    /**
-     * Waits until {@code low} can receive advertisements, which is when it has joined the group 224.0.0.18. The kernel
-     * lists that group as {@code 120000E0}, in little-endian hexadecimal.
-     */
-    void awaitListening() {
-        Await.until(
-                low + " to join the VRRP multicast group",
-                SETTLE_LIMIT,
-                () -> low.exec("cat", "/proc/net/igmp").contains("120000E0"));
-    }
-
     /** Returns how many VIPs a host owns. {@link RouterConfig} puts all VIPs but the first in 10.78.0.0/24. */
     static long held(Host host) {
         return host.addresses().stream()

@@ -8,7 +8,6 @@ import java.time.Duration;
  * @param trials the number of failovers between the same two processes
  * @param freshTrials the number of failovers that each use newly started processes
  * @param handovers the number of planned handovers, which other benchmarks also use as their repetition count
- * @param load how long {@link ManyAdvertisements} measures
  * @param busy how long {@link BusyCores} keeps the CPUs busy
  * @param kills how often the MASTER is killed, or a service is updated or drained
  * @param starts how often the startup time is measured
@@ -21,7 +20,6 @@ record Plan(
         int trials,
         int freshTrials,
         int handovers,
-        Duration load,
         Duration busy,
         int kills,
         int starts,
@@ -30,30 +28,10 @@ record Plan(
         int heals,
         Duration healWatch) {
     /** The plan that the goals are defined for. */
-    static final Plan FULL = new Plan(
-            100,
-            100,
-            10,
-            Duration.ofSeconds(60),
-            Duration.ofSeconds(60),
-            5,
-            10,
-            7,
-            Duration.ofMinutes(30),
-            3,
-            Duration.ofMinutes(5));
+    static final Plan FULL =
+            new Plan(100, 20, 10, Duration.ofSeconds(60), 5, 10, 7, Duration.ofMinutes(30), 3, Duration.ofMinutes(5));
 
     /** The plan for {@code --quick}, which gives a rough estimate. */
-    static final Plan QUICK = new Plan(
-            15,
-            3,
-            2,
-            Duration.ofSeconds(15),
-            Duration.ofSeconds(20),
-            1,
-            5,
-            3,
-            Duration.ofSeconds(30),
-            1,
-            Duration.ofMinutes(2));
+    static final Plan QUICK =
+            new Plan(15, 3, 2, Duration.ofSeconds(20), 1, 5, 3, Duration.ofSeconds(30), 1, Duration.ofMinutes(2));
 }

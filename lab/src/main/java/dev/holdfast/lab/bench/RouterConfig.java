@@ -19,6 +19,9 @@ record RouterConfig(int version, int intervalMillis, int priority, int instances
     /** The VIP of the first virtual router, which is in the subnet of the lab's hosts. */
     static final String VIP = "10.77.0.100";
 
+    /** The default advertisement interval of both contenders. */
+    static final int DEFAULT_INTERVAL_MILLIS = 1000;
+
     /** The priority of the address owner, which becomes MASTER immediately (RFC 9568, section 6.4.1). */
     static final int OWNER = 255;
 

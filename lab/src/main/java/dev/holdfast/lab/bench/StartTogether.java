@@ -5,12 +5,12 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Starts 255 instances on two hosts at the same moment, and checks that the lower-priority host never becomes MASTER.
+ * Starts two hosts at the same moment with the default advertisement interval, and checks that the lower-priority host
+ * never becomes MASTER.
  *
- * @param intervalMillis the VRRPv3 advertisement interval
+ * @param instances the number of virtual routers on each host
  */
-record StartTogether(int intervalMillis) implements Benchmark {
-    private static final int INSTANCES = 255;
+record StartTogether(int instances) implements Benchmark {
     /** Listing 255 addresses uses CPU time, so polling only starts once the VIPs can be there. */
     private static final Duration INITIAL_DELAY = Duration.ofSeconds(4);
 
@@ -18,12 +18,13 @@ record StartTogether(int intervalMillis) implements Benchmark {
 
     @Override
     public String key() {
-        return "start-together-" + intervalMillis + "ms";
+        return "start-together-" + instances;
     }
 
     @Override
     public String title() {
-        return "255 instances started together, v3, " + intervalMillis + " ms advertisements";
+        return "two hosts started together with %s, v3, 1 s advertisements"
+                .formatted(instances == 1 ? "one instance" : instances + " instances");
     }
 
     @Override
@@ -33,7 +34,8 @@ record StartTogether(int intervalMillis) implements Benchmark {
 
     @Override
     public Map<String, Reading> measure(Contender contender, Plan plan) {
-        RouterConfig config = RouterConfig.one(3, intervalMillis, Pair.LOW).times(INSTANCES);
+        RouterConfig config = RouterConfig.one(3, RouterConfig.DEFAULT_INTERVAL_MILLIS, Pair.LOW)
+                .times(instances);
         try (Pair pair = new Pair(contender, config)) {
             pair.launchHigh();
             Running low = pair.launchLow();

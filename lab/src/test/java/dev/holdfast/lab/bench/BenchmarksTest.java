@@ -11,18 +11,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** Checks that the benchmarks run and produce plausible values, without comparing them with their goals. */
 @Tag("e2e")
 class BenchmarksTest {
-    private static final Plan SHORTEST = new Plan(
-            2,
-            1,
-            1,
-            Duration.ofSeconds(1),
-            Duration.ofSeconds(1),
-            1,
-            1,
-            1,
-            Duration.ofSeconds(1),
-            1,
-            Duration.ofSeconds(1));
+    private static final Plan SHORTEST =
+            new Plan(2, 1, 1, Duration.ofSeconds(1), 1, 1, 1, Duration.ofSeconds(1), 1, Duration.ofSeconds(1));
 
     @ParameterizedTest
     @EnumSource
@@ -30,8 +20,7 @@ class BenchmarksTest {
         Map<String, Reading> readings = new Failover(100, false).measure(contender, SHORTEST);
 
         assertThat(readings.keySet())
-                .containsExactlyInAnyOrder(
-                        "advertisement-p50", "advertisement-p99", "advertisement-max", "arp-p50", "arp-p99", "arp-max");
+                .containsExactlyInAnyOrder("advertisement-p50", "advertisement-max", "arp-p50", "arp-max");
         assertThat(readings.values())
                 .allSatisfy(reading -> assertThat(reading.value().orElseThrow()).isBetween(0.0, 1000.0));
     }

@@ -3,7 +3,6 @@ package dev.holdfast.lab.bench;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.lab.bench.Goal.Verdict;
-import java.util.List;
 import java.util.OptionalDouble;
 import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -14,7 +13,6 @@ class GoalTest {
     private static final OptionalDouble NOTHING = OptionalDouble.empty();
 
     static Stream<Arguments> cases() {
-        Goal both = new Goal.All(List.of(new Goal.RatioToKeepalived(1), new Goal.Under(2)));
         return Stream.of(
                 Arguments.of(new Goal.AtMost(0), value(0), NOTHING, Verdict.MET),
                 Arguments.of(new Goal.AtMost(0), value(1), value(600), Verdict.MISSED),
@@ -28,11 +26,6 @@ class GoalTest {
                 Arguments.of(new Goal.RatioToKeepalived(0.5), value(42), value(84), Verdict.MET),
                 Arguments.of(new Goal.RatioToKeepalived(0.5), value(43), value(84), Verdict.MISSED),
                 Arguments.of(new Goal.RatioToKeepalived(0.5), value(42), NOTHING, Verdict.UNKNOWN),
-                Arguments.of(both, value(1.4), value(1.4), Verdict.MET),
-                Arguments.of(both, value(1.5), value(1.4), Verdict.MISSED),
-                Arguments.of(both, value(2), value(5), Verdict.MISSED),
-                Arguments.of(both, value(3), NOTHING, Verdict.MISSED),
-                Arguments.of(both, value(1), NOTHING, Verdict.UNKNOWN),
                 Arguments.of(new Goal.Informational(), value(1), value(2), Verdict.NONE));
     }
 
