@@ -129,10 +129,10 @@ public interface ServiceGateway {
     ApiReply<String> forceUpdate(String serviceId);
 
     /**
-     * Finds the task containers that were created since the given time, and that started while their predecessors were
-     * still using the same local data. Returns the time of the latest such start for each shared volume.
+     * Finds the old containers that use, or have recently used, the local data of their service's next task. Each is
+     * mapped to the last time at which it did, which is {@code now} if it still does.
      */
-    ApiReply<Map<SharedVolume, Instant>> findSharedVolumes(Instant since);
+    ApiReply<Map<SharedVolume, Instant>> findSharedVolumes(Instant now);
 
     /**
      * Lists the IDs of the node's tasks that match their service's current spec, so that an update would not replace

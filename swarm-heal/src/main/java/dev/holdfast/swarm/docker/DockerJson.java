@@ -84,7 +84,9 @@ final class DockerJson {
                     Set.of("Id", "State", "Status", "Labels", "Image", "ImageID", "Ports", "NetworkSettings")),
             entry(SwarmSpec.class, Set.of()),
             entry(SwarmNodeEngineDescription.class, Set.of("Labels")),
-            entry(Container.class, Set.of("Id", "Created", "State", "Status", "Labels", "NetworkSettings", "Mounts")),
+            entry(
+                    Container.class,
+                    Set.of("Id", "Command", "Created", "State", "Status", "Labels", "NetworkSettings", "Mounts")),
             entry(ContainerMount.class, Set.of("Name", "Source", "Destination", "Driver", "RW")),
             entry(InspectContainerResponse.class, Set.of("Id", "Name", "State", "HostConfig", "NetworkSettings")),
             entry(HostConfig.class, Set.of("RestartPolicy")),

@@ -206,8 +206,8 @@ public final class DockerServiceGateway implements ServiceGateway {
     }
 
     @Override
-    public ApiReply<Map<SharedVolume, Instant>> findSharedVolumes(Instant since) {
-        return SharedVolumes.find(api, since);
+    public ApiReply<Map<SharedVolume, Instant>> findSharedVolumes(Instant now) {
+        return SharedVolumes.find(api, now);
     }
 
     @Override

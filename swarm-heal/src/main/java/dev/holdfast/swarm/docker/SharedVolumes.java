@@ -9,20 +9,30 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.github.dockerjava.api.model.Container;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.SharedVolume;
+import dev.holdfast.swarm.core.cluster.SharedVolume.State;
+import dev.holdfast.swarm.core.world.Query;
+import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BinaryOperator;
+import java.util.function.Function;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
+import java.util.stream.IntStream;
 
 /**
- * Finds the tasks that ran at the same time as their predecessors and wrote to the same local data. This happens when a
- * node returns after Swarm has marked it {@code Down}, because the replacement task can start before the old one has
- * stopped.
+ * Finds the old task containers that use the same local data as their replacements, or would do so. Swarm does not
+ * always wait for a task to stop before it starts the next one, and it never stops a container that was restarted by
+ * hand.
  *
  * <p>The check compares the start and end times that Docker has recorded for the containers, so it also finds an
  * overlap that was short, or that happened while the agent was down.
@@ -39,62 +49,73 @@ final class SharedVolumes {
      */
     private static final int MAX_PER_SLOT = 5;
 
-    /** The length of a container ID in the output of {@code docker ps}. */
-    private static final int SHORT_ID_LENGTH = 12;
+    /**
+     * Matches the wrapper from docs/how-to/database.md, which starts the server only once it has an exclusive lock on
+     * the path in group 2. Other uses of {@code flock} do not count, because they may not keep two servers apart.
+     */
+    private static final Pattern LOCK_WRAPPER =
+            Pattern.compile("exec (\\d)< *(/[\\w./-]+) *&& *(?:timeout \\w+ +)?flock \\1 *&& *exec ");
+
+    /** How long a wait for the lock counts as an ordinary handover. This is the timeout of the documented wrapper. */
+    private static final Duration MAX_LOCK_WAIT = Duration.ofSeconds(60);
 
     /**
      * A task container, as the container list describes it.
      *
-     * @param slot identifies the replica; a task and its replacements have the same slot
+     * @param slot identifies the replica; a task and its replacements have the same slot, even if the service was
+     *     removed and created again in between
      * @param data the volume names and host paths of the local data that it may write to
+     * @param lock the path on the host that its command locks before it starts the server
      */
     private record ListedContainer(
-            String id, String serviceId, String slot, Instant created, boolean running, Set<String> data) {}
+            String id,
+            String serviceId,
+            String slot,
+            Instant created,
+            boolean running,
+            Set<String> data,
+            Optional<Path> lock) {}
 
-    /** The period during which a container ran. The end is {@link Instant#MAX} if it is still running. */
-    private record Run(ListedContainer listed, Instant start, Instant end) {
+    /**
+     * The period during which a container last ran.
+     *
+     * @param end {@link Instant#MAX} if it is still running
+     * @param restarted whether it is running although it has exited before. Swarm starts each container only once
+     */
+    private record Run(ListedContainer listed, Instant start, Instant end, boolean restarted) {
 
         boolean isRunning() {
             return end.equals(Instant.MAX);
         }
 
-        boolean sharesDataWith(Run other) {
-            return !Collections.disjoint(listed.data(), other.listed.data());
+        boolean overlaps(Run other) {
+            boolean bothRunning = isRunning() && other.isRunning();
+            // After a power failure, a host without a battery-backed clock may boot with an earlier time, which makes
+            // the recorded times meaningless.
+            boolean clockWentBack = end.isBefore(start) || other.end.isBefore(other.start);
+            return !Collections.disjoint(listed.data(), other.listed.data())
+                    && (bothRunning || (!clockWentBack && start.isBefore(other.end) && other.start.isBefore(end)));
         }
 
-        boolean startedDuring(Run other) {
-            return start.isAfter(other.start) && start.isBefore(other.end) && sharesDataWith(other);
+        boolean hasSameLockAs(Run other) {
+            return listed.lock().isPresent() && listed.lock().equals(other.listed.lock());
         }
     }
 
     private SharedVolumes() {}
 
-    /**
-     * Returns the overlaps on this host, each with the time at which the newer container started.
-     *
-     * @param since a slot whose newest container is older than this is skipped, unless several of its containers are
-     *     running. The result can still include overlaps from before this time
-     */
-    static ApiReply<Map<SharedVolume, Instant>> find(DockerApi api, Instant since) {
+    /** Returns the reports for this host, each with the last time at which it applied. */
+    static ApiReply<Map<SharedVolume, Instant>> find(DockerApi api, Instant now) {
         MountClassifier mounts = MountClassifier.ofThisHost(api);
         return api.list(NEWEST_TASKS, Container.class, container -> toListedContainer(container, mounts))
-                .map(containers -> containers.stream()
-                        .filter(listed -> !listed.data().isEmpty())
-                        .collect(Collectors.groupingBy(ListedContainer::slot))
-                        .values()
-                        .stream()
-                        .filter(slot -> mayHaveOverlap(slot, since))
-                        .flatMap(slot -> findOverlaps(api, slot))
-                        .collect(Collectors.toMap(
-                                Map.Entry::getKey, Map.Entry::getValue, BinaryOperator.maxBy(Instant::compareTo))));
-    }
-
-    /** Returns whether a slot is worth inspecting: it has a recent replacement, or several running containers. */
-    private static boolean mayHaveOverlap(List<ListedContainer> newestFirst, Instant since) {
-        boolean hasRecentReplacement =
-                newestFirst.size() > 1 && newestFirst.getFirst().created().isAfter(since);
-        return hasRecentReplacement
-                || newestFirst.stream().filter(ListedContainer::running).count() > 1;
+                .map(containers -> {
+                    Map<SharedVolume, Instant> reports = new HashMap<>();
+                    containers.stream()
+                            .filter(listed -> !listed.data().isEmpty())
+                            .collect(Collectors.groupingBy(ListedContainer::slot))
+                            .forEach((_, slot) -> addReports(inspectSlot(api, slot, now), now, reports));
+                    return reports;
+                });
     }
 
     private static ListedContainer toListedContainer(Container container, MountClassifier mounts) {
@@ -106,67 +127,88 @@ final class SharedVolumes {
                 text(labels.get(SERVICE_LABEL)),
                 slot,
                 Instant.ofEpochSecond(orZero(container.getCreated())),
-                "running".equals(container.getState()),
-                mounts.writableLocalData(container));
+                "running".equals(container.getState()) || "paused".equals(container.getState()),
+                mounts.writableLocalData(container),
+                findLock(container));
     }
 
-    private static Stream<Map.Entry<SharedVolume, Instant>> findOverlaps(
-            DockerApi api, List<ListedContainer> newestFirst) {
-        List<Run> runs = Stream.concat(
-                        newestFirst.stream().limit(MAX_PER_SLOT),
-                        newestFirst.stream().skip(MAX_PER_SLOT).filter(ListedContainer::running))
-                .flatMap(listed -> inspect(api, listed).stream())
+    /** Returns the locked path on the host. A lock outside of the mounts is private to the container, and useless. */
+    private static Optional<Path> findLock(Container container) {
+        Matcher wrapper = LOCK_WRAPPER.matcher(Objects.requireNonNullElse(container.getCommand(), ""));
+        if (!wrapper.find()) {
+            return Optional.empty();
+        }
+        Path locked = Path.of(wrapper.group(2));
+        return orEmpty(container.getMounts()).stream()
+                .filter(mount -> locked.startsWith(text(mount.getDestination())))
+                .max(Comparator.comparing(mount -> text(mount.getDestination())))
+                .filter(mount -> !text(mount.getSource()).isEmpty())
+                .map(mount -> Path.of(text(mount.getSource()))
+                        .resolve(Path.of(text(mount.getDestination())).relativize(locked)));
+    }
+
+    /**
+     * Inspects a slot's running containers, and its stopped ones if it has a recent replacement. The newer container is
+     * inspected first, so if an older one is still running, the two have really overlapped.
+     */
+    private static List<Run> inspectSlot(DockerApi api, List<ListedContainer> newestFirst, Instant now) {
+        boolean hasRecentReplacement = newestFirst.size() > 1
+                && newestFirst.getFirst().created().isAfter(now.minus(Query.FindSharedVolumes.RETENTION));
+        return IntStream.range(0, newestFirst.size())
+                .filter(i -> newestFirst.get(i).running() || (hasRecentReplacement && i < MAX_PER_SLOT))
+                .mapToObj(i -> inspect(api, newestFirst.get(i)))
+                .flatMap(Optional::stream)
                 .toList();
-        return Stream.concat(findOngoingOverlaps(runs), findPastOverlaps(runs));
     }
 
-    /**
-     * Finds the containers of a slot that are still running alongside its newest one. Such a container belongs to a
-     * task that Swarm has already replaced.
-     */
-    private static Stream<Map.Entry<SharedVolume, Instant>> findOngoingOverlaps(List<Run> newestFirst) {
-        List<Run> running = newestFirst.stream().filter(Run::isRunning).toList();
-        return running.stream()
-                .skip(1)
-                .filter(replaced -> replaced.sharesDataWith(running.getFirst()))
-                .map(Run::listed)
-                .map(replaced -> Map.entry(
-                        new SharedVolume(replaced.serviceId(), Optional.of(shortId(replaced))),
-                        running.getFirst().start()));
-    }
-
-    private static String shortId(ListedContainer listed) {
-        return listed.id().substring(0, Math.min(listed.id().length(), SHORT_ID_LENGTH));
-    }
-
-    /**
-     * Finds the containers that started while another one was using the same data, where at least one of the two has
-     * stopped since. If both are still running, {@link #findOngoingOverlaps} reports them.
-     */
-    private static Stream<Map.Entry<SharedVolume, Instant>> findPastOverlaps(List<Run> runs) {
-        // After a power failure, a host without a battery-backed clock may boot with an earlier time, which makes the
-        // recorded times meaningless.
-        boolean clockWentBack = runs.stream().anyMatch(run -> run.end().isBefore(run.start()));
-        return runs.stream()
-                .filter(run -> !clockWentBack
-                        && runs.stream()
-                                .anyMatch(other -> run.startedDuring(other) && !(run.isRunning() && other.isRunning())))
-                .map(run -> Map.entry(SharedVolume.ended(run.listed().serviceId()), run.start()));
-    }
-
-    /**
-     * Reads when a container started and ended. The caller inspects the newer container first, so if an older one is
-     * still running, the two have really overlapped.
-     */
     private static Optional<Run> inspect(DockerApi api, ListedContainer listed) {
         if (!(api.get("/containers/" + listed.id() + "/json", JsonNode.class)
                 instanceof ApiReply.Ok<JsonNode>(JsonNode container))) {
             return Optional.empty();
         }
         JsonNode state = container.path("State");
-        Instant end = state.path("Running").asBoolean() ? Instant.MAX : instant(text(state, "FinishedAt"));
-        // Docker reports the year 1 as the start time of a container that has never started.
-        return Optional.of(new Run(listed, instant(text(state, "StartedAt")), end))
-                .filter(run -> run.start().isAfter(Instant.EPOCH));
+        boolean running = state.path("Running").asBoolean();
+        // Docker reports the year 1 for a container that has never started, or has never exited.
+        Instant start = instant(text(state, "StartedAt"));
+        Instant exit = instant(text(state, "FinishedAt"));
+        return Optional.of(new Run(listed, start, running ? Instant.MAX : exit, running && exit.isAfter(Instant.EPOCH)))
+                .filter(_ -> start.isAfter(Instant.EPOCH));
+    }
+
+    /** Compares each container of a slot with the newer ones. */
+    private static void addReports(List<Run> newestFirst, Instant now, Map<SharedVolume, Instant> reports) {
+        BinaryOperator<Instant> later = BinaryOperator.maxBy(Instant::compareTo);
+        for (int i = 0; i < newestFirst.size(); i++) {
+            Run old = newestFirst.get(i);
+            // The old container's own service may have been removed, so the report names the slot's current one.
+            Function<State, SharedVolume> report = state -> new SharedVolume(
+                    newestFirst.getFirst().listed().serviceId(),
+                    "%.12s".formatted(old.listed().id()),
+                    state);
+            if (old.restarted()) {
+                reports.put(report.apply(State.LEFTOVER), now);
+            }
+            for (Run newer : newestFirst.subList(0, i)) {
+                classify(old, newer, newestFirst.getFirst(), now)
+                        .ifPresent(state -> reports.merge(
+                                report.apply(state),
+                                state == State.ENDED ? Collections.min(List.of(old.end(), newer.end())) : now,
+                                later));
+            }
+        }
+    }
+
+    private static Optional<State> classify(Run old, Run newer, Run newest, Instant now) {
+        if (!old.overlaps(newer)) {
+            return Optional.empty();
+        }
+        if (!old.hasSameLockAs(newer)) {
+            return Optional.of(old.isRunning() && newer.isRunning() ? State.OVERLAPPING : State.ENDED);
+        }
+        // A newer container that has given up still counts, because Swarm replaces it with another one that waits.
+        Duration wait = Duration.between(newer.start(), newer.isRunning() ? now : newer.end());
+        boolean holdsLock = old.isRunning() && old.start().isBefore(newer.start());
+        boolean willNotExit = old.restarted() || (newest.isRunning() && wait.compareTo(MAX_LOCK_WAIT) >= 0);
+        return Optional.of(State.BLOCKING).filter(_ -> holdsLock && willNotExit);
     }
 }

@@ -11,6 +11,7 @@ import dev.holdfast.swarm.core.cluster.DataLocation;
 import dev.holdfast.swarm.core.cluster.OverlayOutcome;
 import dev.holdfast.swarm.core.cluster.PortOutcome;
 import dev.holdfast.swarm.core.cluster.Reachability;
+import dev.holdfast.swarm.core.cluster.SharedVolume;
 import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.peer.AddressReport;
 import dev.holdfast.swarm.core.peer.MemberList;
@@ -45,6 +46,7 @@ public final class EnumDefaults extends SimpleModule {
             Action.UNPIN,
             RecoveryPolicy.OBSERVE,
             DataLocation.LOCAL,
+            SharedVolume.State.LEFTOVER,
             // With these defaults, a node neither leaves the Swarm nor gains privileges.
             PeerReply.NodeStatus.Kind.REACHABLE,
             NodeRoles.ListedRole.WORKER,

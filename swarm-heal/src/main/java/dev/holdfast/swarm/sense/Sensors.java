@@ -140,24 +140,22 @@ public final class Sensors {
     }
 
     /**
-     * Finds the overlaps in which two containers of a service used the same local data. Earlier results are carried
-     * over until they expire, because Swarm may have removed the containers that showed them.
+     * Finds the old containers that use the data of their service's next task. Earlier overlaps are carried over until
+     * they expire, because Swarm may have removed the containers that showed them.
      */
     private Map<SharedVolume, Instant> findSharedVolumes(World world) {
-        Instant since = world.now().wall().minus(Query.FindSharedVolumes.RETENTION);
-        Map<SharedVolume, Instant> overlaps = new HashMap<>();
-        // Carry each earlier overlap over as ended. One that is still ongoing is found again below.
-        world.sharedVolumes()
-                .forEach((shared, time) -> overlaps.merge(
-                        SharedVolume.ended(shared.serviceId()),
-                        shared.isOngoing() ? world.now().wall() : time,
-                        BinaryOperator.maxBy(Instant::compareTo)));
-        if (environment.services().findSharedVolumes(since)
-                instanceof ApiReply.Ok<Map<SharedVolume, Instant>>(var found)) {
-            found.forEach((shared, time) -> overlaps.merge(shared, time, BinaryOperator.maxBy(Instant::compareTo)));
+        Instant now = world.now().wall();
+        if (!(environment.services().findSharedVolumes(now)
+                instanceof ApiReply.Ok<Map<SharedVolume, Instant>>(var found))) {
+            // Without an answer, it is unknown whether the containers have stopped.
+            return world.sharedVolumes();
         }
-        overlaps.entrySet().removeIf(overlap -> !overlap.getKey().isOngoing() && since.isAfter(overlap.getValue()));
-        return overlaps;
+        Map<SharedVolume, Instant> reports = new HashMap<>(found);
+        world.sharedVolumes()
+                .forEach((shared, time) -> shared.asEnded()
+                        .ifPresent(ended -> reports.merge(ended, time, BinaryOperator.maxBy(Instant::compareTo))));
+        reports.values().removeIf(now.minus(Query.FindSharedVolumes.RETENTION)::isAfter);
+        return reports;
     }
 
     /** The address may come from another agent's report, so anything but an IP address is rejected. */

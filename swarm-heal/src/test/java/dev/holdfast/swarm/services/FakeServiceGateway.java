@@ -90,7 +90,7 @@ public class FakeServiceGateway implements ServiceGateway {
     }
 
     @Override
-    public ApiReply<Map<SharedVolume, Instant>> findSharedVolumes(Instant since) {
+    public ApiReply<Map<SharedVolume, Instant>> findSharedVolumes(Instant now) {
         return new ApiReply.Ok<>(Map.of());
     }
 

@@ -744,7 +744,7 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
     }
 
     @Override
-    public ApiReply<Map<SharedVolume, Instant>> findSharedVolumes(Instant since) {
+    public ApiReply<Map<SharedVolume, Instant>> findSharedVolumes(Instant now) {
         return new ApiReply.Ok<>(Map.of());
     }
 

@@ -8,6 +8,7 @@ import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.data.PinCandidate;
+import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.TaskMap;
 import dev.holdfast.swarm.docker.DockerConnection;
@@ -74,6 +75,10 @@ public record PinHandler(SwarmSupervisor swarm) {
                 .findFirst()
                 .orElseThrow(
                         () -> new ControlException("the service has changed in the meantime; run the command again"));
+        // A pin directs the service's next task to the volume, and starts that task if the service has stopped.
+        if (reconciler.world().hasLeftoverContainer(service.id())) {
+            throw new ControlException(Reason.CONTAINER_LEFT_RUNNING.text() + ". For details, run: holdfast status");
+        }
         require(docker(reconciler)
                 .addConstraint(
                         service.id(),

@@ -211,7 +211,9 @@ final class AlertPolicy {
      * notification of their own.
      */
     private static List<Problem> causedByErrors(List<Problem> problems) {
-        return problems.stream().filter(problem -> problem.cause().isError()).toList();
+        return problems.stream()
+                .filter(problem -> problem.cause().needsCriticalAlert())
+                .toList();
     }
 
     /** Returns the problems that are firing, but have no open alert yet. */
@@ -328,7 +330,7 @@ final class AlertPolicy {
     }
 
     private static boolean isUrgent(Problem problem) {
-        return problem.finding().isError() && !problem.isEffect();
+        return problem.finding().needsCriticalAlert() && !problem.isEffect();
     }
 
     private static boolean isStoppedRecovery(FindingCode code) {

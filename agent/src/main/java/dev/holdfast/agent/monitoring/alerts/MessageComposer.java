@@ -363,7 +363,7 @@ final class MessageComposer {
     }
 
     private static Event.Level levelOf(Finding finding) {
-        return finding.isError() ? Event.Level.ERROR : Event.Level.WARNING;
+        return finding.needsCriticalAlert() ? Event.Level.ERROR : Event.Level.WARNING;
     }
 
     /** Lists the first few titles in one sentence, and counts the rest. */

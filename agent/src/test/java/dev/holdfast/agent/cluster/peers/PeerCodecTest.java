@@ -248,7 +248,7 @@ class PeerCodecTest {
                 .mapToObj("%025d"::formatted)
                 .collect(Collectors.toMap(id -> id, _ -> DataLocation.SHARED));
         Set<SharedVolume> shared = services.keySet().stream()
-                .map(id -> new SharedVolume(id, Optional.of("0123456789ab")))
+                .map(id -> new SharedVolume(id, "0123456789ab", SharedVolume.State.OVERLAPPING))
                 .collect(Collectors.toSet());
         var containers = new Heartbeat.Containers(
                 Optional.of(services.keySet()), Optional.of(services), shared, services.keySet());

@@ -114,7 +114,7 @@ final class SampleMessages {
         var containers = new Heartbeat.Containers(
                 Optional.of(Set.of("service-id")),
                 Optional.of(Map.of("service-id", DataLocation.SHARED)),
-                Set.of(new SharedVolume("service-id", Optional.of("0123456789ab"))),
+                Set.of(new SharedVolume("service-id", "0123456789ab", SharedVolume.State.OVERLAPPING)),
                 Set.of("task-id"));
         return new Heartbeat("cube01", /* master= */ true, swarm, containers, healing(), addressReport());
     }

@@ -12,6 +12,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.agent.monitoring.alerts.SimulatedCluster.Fault;
 import dev.holdfast.agent.monitoring.history.Event;
+import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import java.util.List;
 import java.util.Optional;
@@ -53,6 +54,21 @@ class AlertPolicyTest {
         cluster.run(ENOUGH_FOR_ANY_ALERT);
 
         assertThat(cluster.recover()).isEmpty();
+    }
+
+    @Test
+    void sendsOneCriticalAlertForEachOverlapEvenIfItHasEnded() {
+        Fault first = endedOverlap("db/first");
+        cluster.run(10, problem(FindingCode.VOLUME_SHARED, "db/first"));
+        cluster.run(ENOUGH_FOR_ANY_ALERT, first);
+        cluster.run(ENOUGH_FOR_ANY_ALERT, first, endedOverlap("db/second"));
+
+        recoverAndAssertMessages(errorFrom("a", "volume-shared"), errorFrom("a", "ended"), resolvedFrom("a"));
+    }
+
+    private static Fault endedOverlap(String subject) {
+        return new SimulatedCluster.Reported(new Finding(FindingCode.VOLUME_SHARED, subject, "ended", "Check the data.")
+                .withSeverity(FindingCode.Severity.WARNING));
     }
 
     @Test

@@ -60,6 +60,9 @@ final class SimulatedCluster {
     private record Problem(FindingCode code, String subject, List<String> hosts, List<String> failsOn)
             implements Fault {}
 
+    /** A finding that all hosts report as it is. */
+    record Reported(Finding finding) implements Fault {}
+
     SimulatedCluster() {
         HOSTS.forEach(host -> histories.put(host, new SimulatedHistory(host, () -> now)));
         run(WARM_UP_SECONDS);
@@ -197,6 +200,8 @@ final class SimulatedCluster {
                 findings.add(new Finding(code, subject, code.label(), "It is " + subject + ".", "Repair it.")
                         .asLocal(host)
                         .failingOn(failsOn));
+            } else if (fault instanceof Reported(Finding finding)) {
+                findings.add(finding.asLocal(host));
             }
         }
         return findings;

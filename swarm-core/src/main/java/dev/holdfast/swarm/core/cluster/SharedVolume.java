@@ -1,15 +1,17 @@
 package dev.holdfast.swarm.core.cluster;
 
 import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /**
- * A report that two containers of one service are using, or have recently used, the same local data on one host. This
- * can corrupt the data. It happens when Swarm starts a replacement task before the old one has stopped.
+ * A host's report of a container that Swarm has replaced or given up, but that uses, or has used, the local data that
+ * its service's next task needs. Two containers that write to the same data can corrupt it.
  *
- * @param replacedContainerId while both containers are running, the short ID of the one whose task Swarm has replaced
+ * @param containerId the short ID of the old container, or the placeholder {@code CONTAINER} if the ID is malformed
  */
-public record SharedVolume(String serviceId, Optional<String> replacedContainerId) {
+public record SharedVolume(String serviceId, String containerId, State state) {
 
     /**
      * Validates the container ID, because it may come from another host and ends up in a command that the operator
@@ -17,16 +19,30 @@ public record SharedVolume(String serviceId, Optional<String> replacedContainerI
      */
     private static final Pattern SHORT_ID = Pattern.compile("[0-9a-f]{12}");
 
+    /** What the old container is doing, most urgent first. Several states can apply to one container. */
+    public enum State {
+        /** It is running beside its replacement, and no lock keeps the two apart. */
+        OVERLAPPING,
+        /** It holds the lock that its replacement needs, and shows no sign of exiting. */
+        BLOCKING,
+        /** It was started again, as by {@code docker restart}, after Swarm had seen its task end. */
+        LEFTOVER,
+        /** It has overlapped with its replacement, and one of the two has stopped since. */
+        ENDED
+    }
+
     public SharedVolume {
-        replacedContainerId = replacedContainerId.filter(SHORT_ID.asMatchPredicate());
+        containerId = SHORT_ID.matcher(containerId).matches() ? containerId : "CONTAINER";
     }
 
-    /** Returns the report for a service whose containers are no longer running at the same time. */
-    public static SharedVolume ended(String serviceId) {
-        return new SharedVolume(serviceId, Optional.empty());
+    /** Returns what remains true of these reports once their containers have stopped. */
+    public static Set<SharedVolume> endedOverlaps(Set<SharedVolume> reports) {
+        return reports.stream().flatMap(shared -> shared.asEnded().stream()).collect(Collectors.toSet());
     }
 
-    public boolean isOngoing() {
-        return replacedContainerId.isPresent();
+    /** Returns what remains true once the container has stopped, or empty if it has not overlapped with another. */
+    public Optional<SharedVolume> asEnded() {
+        return Optional.of(new SharedVolume(serviceId, containerId, State.ENDED))
+                .filter(_ -> state == State.OVERLAPPING || state == State.ENDED);
     }
 }

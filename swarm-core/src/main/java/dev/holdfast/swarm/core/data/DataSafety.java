@@ -74,6 +74,9 @@ public final class DataSafety {
         TaskMap taskMap = world.persistentState().taskMap();
         List<DataRisk> risks = DataRisk.findAll(taskMap);
         if (proposed.action().risks().contains(Action.Risk.STARTS_TASKS)) {
+            if (world.hasLeftoverContainer(proposed.subject())) {
+                return Optional.of(new Plan.Refuse(Reason.CONTAINER_LEFT_RUNNING, proposed.detail()));
+            }
             List<DataRisk> beingStarted = risks.stream()
                     .filter(risk -> risk.spec().id().equals(proposed.subject()))
                     .toList();

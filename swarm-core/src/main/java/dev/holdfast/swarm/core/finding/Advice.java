@@ -16,6 +16,9 @@ public final class Advice {
     private static final String FORCE_RISK =
             "Forcing a new cluster restarts Docker, and risks split-brain if the other managers are still running. ";
 
+    private static final String KILL_CONTAINER =
+            "run sudo docker kill CONTAINER on its host. Do not use docker stop, because a clean shutdown can overwrite newer data.";
+
     private Advice() {}
 
     /** Returns the generic remedy, followed by a pointer to the reporting host, whose status has the exact commands. */
@@ -125,7 +128,9 @@ public final class Advice {
             case NODE_RETURN_UNPROTECTED ->
                 "Before the node returns, run sudo docker node update --availability pause NODE. Activate it again once its old tasks have stopped.";
             case VOLUME_SHARED ->
-                "Check the service's log and verify its most recent writes. If the data is damaged, restore a backup.";
+                "If the old container is still running, " + KILL_CONTAINER
+                        + " Then verify the service's most recent writes, and restore a backup if the data is damaged.";
+            case CONTAINER_LEFT_RUNNING -> "Before you update or move the service, " + KILL_CONTAINER;
             case DATA_HOST_UNAVAILABLE ->
                 "Bring back the host that has the service's data, and the service starts automatically.";
             case SERVICE_NOT_PINNED ->
@@ -133,7 +138,7 @@ public final class Advice {
             case PIN_NOT_IN_STACK_FILE ->
                 "Run sudo holdfast pin on a manager, add the printed constraints to your stack file, and redeploy.";
             case DATA_LEFT_BEHIND ->
-                "Decide which copy of the data to keep, and pin the service to that host with a placement constraint.";
+                "Decide which copy of the data to keep, make sure that no old container is still using it, and pin the service to that host with a placement constraint.";
             case PORT_NOT_AT_VIP ->
                 "To make the port reachable at a VIP, deploy the service in global mode, or give it a service VIP with the holdfast.address label. If clients use the host's own IP address instead, pin the service to that host to clear this warning.";
             case VIP_NOT_SERVED ->
@@ -254,6 +259,7 @@ public final class Advice {
             case LIMIT_REACHED ->
                 "Run holdfast history and sudo journalctl -u docker to find out why the repair is needed so often.";
             case STATE_NOT_SAVED -> remedy(reason).orElseThrow();
+            case CONTAINER_LEFT_RUNNING -> remedy(FindingCode.CONTAINER_LEFT_RUNNING);
             case AGENT_INCOMPATIBLE -> remedy(FindingCode.AGENT_INCOMPATIBLE);
             case PEER_CHANNEL_MISSING -> remedy(FindingCode.NO_TOKEN);
             case CLOCK_WRONG -> remedy(FindingCode.CLOCK_SKEW);

@@ -3,7 +3,6 @@ package dev.holdfast.swarm.core.finding;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.Excerpt;
 import dev.holdfast.swarm.core.cluster.NodeState;
-import dev.holdfast.swarm.core.cluster.SharedVolume;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
@@ -16,7 +15,6 @@ import dev.holdfast.swarm.core.data.PinCandidate;
 import dev.holdfast.swarm.core.recovery.Writers;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.DockerState;
-import dev.holdfast.swarm.core.world.KnownPeers;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.PersistentState;
 import dev.holdfast.swarm.core.world.Query;
@@ -79,86 +77,12 @@ public final class DataFindings {
         List<Finding> findings = new ArrayList<>(PlacementFindings.of(world, taskMap));
         findings.addAll(checkCordonedNodes(world, taskMap));
         findings.addAll(checkUnpausedDownNodes(world, taskMap));
-        findings.addAll(checkSharedVolumes(world, taskMap));
+        findings.addAll(SharedVolumeFindings.of(world, taskMap));
         findings.addAll(checkUnpinnedServices(world, taskMap));
         checkStackFiles(taskMap).ifPresent(findings::add);
         Map<FindingCode, List<Finding>> byCode =
                 findings.stream().collect(Collectors.groupingBy(Finding::code, TreeMap::new, Collectors.toList()));
         return byCode.values().stream().flatMap(DataFindings::truncate).toList();
-    }
-
-    /**
-     * Reports services that have, or recently had, two containers on the same volume. Services with the update order
-     * {@code start-first} are skipped, because their operator has asked for that overlap.
-     */
-    private static List<Finding> checkSharedVolumes(World world, TaskMap taskMap) {
-        Map<String, Set<SharedVolume>> byHost = new TreeMap<>();
-        for (KnownPeers.Peer peer : world.peers().all()) {
-            // An old report does not show that the containers are still running.
-            boolean isCurrent = peer.reportedAt().isYoungerThan(SwarmSnapshot.MAX_AGE, world.now());
-            Set<SharedVolume> reported = peer.report().containers().sharedVolumes().stream()
-                    .map(shared -> isCurrent ? shared : SharedVolume.ended(shared.serviceId()))
-                    .collect(Collectors.toSet());
-            peer.report()
-                    .nodeId()
-                    .flatMap(world::node)
-                    .ifPresent(node -> byHost.put(taskMap.hostOf(node.id()), reported));
-        }
-        world.nodeId()
-                .ifPresent(id ->
-                        byHost.put(taskMap.hostOf(id), world.sharedVolumes().keySet()));
-        return taskMap.services().stream()
-                .map(TaskMap.Service::spec)
-                .filter(spec -> spec.localData() && !spec.template().startFirst())
-                .flatMap(spec -> checkOngoingOverlap(spec, byHost).or(() -> checkPastOverlap(spec, byHost)).stream())
-                .toList();
-    }
-
-    /**
-     * Reports two containers that are both still running, as after {@code docker restart} on a task's container. The
-     * replaced one must be killed, because a clean shutdown writes to the volume. For example, PostgreSQL writes a
-     * checkpoint from its outdated state and removes the lock file, which loses the other server's writes.
-     */
-    private static Optional<Finding> checkOngoingOverlap(SwarmService service, Map<String, Set<SharedVolume>> byHost) {
-        List<String> containers = new ArrayList<>();
-        List<String> remedy = new ArrayList<>();
-        byHost.forEach((host, sharedVolumes) -> sharedVolumes.stream()
-                .filter(shared -> shared.serviceId().equals(service.id()))
-                .flatMap(shared -> shared.replacedContainerId().stream())
-                .sorted()
-                .forEach(id -> {
-                    containers.add(id + " on " + host);
-                    remedy.add("docker kill " + id + "   # on " + host
-                            + "; do not use docker stop, because a clean shutdown writes to the volume");
-                }));
-        if (containers.isEmpty()) {
-            return Optional.empty();
-        }
-        remedy.add(Advice.remedy(FindingCode.VOLUME_SHARED));
-        return Optional.of(new Finding(
-                FindingCode.VOLUME_SHARED,
-                service.name(),
-                "Two containers of " + service.name() + " are running on the same volume",
-                "Swarm has replaced container " + Excerpt.join(", ", containers)
-                        + ", but both it and its replacement are still running. That can corrupt the data.",
-                remedy));
-    }
-
-    private static Optional<Finding> checkPastOverlap(SwarmService service, Map<String, Set<SharedVolume>> byHost) {
-        List<String> hosts = byHost.entrySet().stream()
-                .filter(host -> host.getValue().contains(SharedVolume.ended(service.id())))
-                .map(Map.Entry::getKey)
-                .toList();
-        if (hosts.isEmpty()) {
-            return Optional.empty();
-        }
-        return Optional.of(new Finding(
-                FindingCode.VOLUME_SHARED,
-                service.name(),
-                "Two tasks of " + service.name() + " used the same volume at once",
-                "On " + Excerpt.join(", ", hosts)
-                        + ", the new task started before the old one had stopped, which can corrupt the data.",
-                Advice.remedy(FindingCode.VOLUME_SHARED)));
     }
 
     /**

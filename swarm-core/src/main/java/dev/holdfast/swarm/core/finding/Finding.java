@@ -10,7 +10,7 @@ import java.util.stream.Stream;
  * metrics all present findings. They show the texts unchanged, so no code may parse or truncate them.
  *
  * @param code the kind of problem
- * @param severity the severity of the code, or {@link Severity#NOTE} if the problem is expected. None of the
+ * @param severity the severity of the code, or a lower one if the problem is expected or has passed. None of the
  *     {@code effects} is more severe
  * @param subject the name of the affected VIP, instance, host, service or file, or {@link #SWARM}
  * @param title a short statement without a final period. It must make sense by itself, and on any host
@@ -92,6 +92,14 @@ public record Finding(
         return severity == Severity.ERROR;
     }
 
+    /**
+     * Returns whether the notification is a critical alert. An overlap on a volume is only a warning once it has ended,
+     * but a short one has usually ended before the notification is sent.
+     */
+    public boolean needsCriticalAlert() {
+        return isError() || code == FindingCode.VOLUME_SHARED;
+    }
+
     /** Returns whether this is an error or a warning, rather than a note. */
     public boolean isProblem() {
         return severity != Severity.NOTE;
@@ -152,8 +160,13 @@ public record Finding(
 
     /** Returns a copy that is shown, but causes no alert. */
     public Finding asNote() {
+        return withSeverity(Severity.NOTE);
+    }
+
+    /** Returns a copy with a lower severity than that of its code. */
+    public Finding withSeverity(Severity lower) {
         return new Finding(
-                code, Severity.NOTE, subject, title, detail, remedy, host, remote, outage, temporary, failsOn, effects);
+                code, lower, subject, title, detail, remedy, host, remote, outage, temporary, failsOn, effects);
     }
 
     /** Returns a copy that causes no alert for now. Unlike {@link #asNote}, this does not resolve a firing alert. */

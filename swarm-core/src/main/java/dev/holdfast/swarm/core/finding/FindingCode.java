@@ -131,8 +131,10 @@ public enum FindingCode implements LabeledEnum {
     NODE_ON_HOLD(Severity.NOTE),
     /** A node with local data is down, and the {@code observe} policy keeps Holdfast from pausing it. */
     NODE_RETURN_UNPROTECTED(Severity.WARNING),
-    /** Within the last hour, a task started on a volume that the previous task was still using. */
+    /** A task has started on a volume that its predecessor was still using. It becomes a warning once one has stopped. */
     VOLUME_SHARED(Severity.ERROR),
+    /** A container of a stateful service was restarted by hand, and is running outside of Swarm's control. */
+    CONTAINER_LEFT_RUNNING(Severity.ERROR),
     /** A stateful service is down, because the host that has its data is unavailable. */
     DATA_HOST_UNAVAILABLE(Severity.ERROR),
     /** Swarm moved a stateful service to another host, and some of its data stayed behind. */

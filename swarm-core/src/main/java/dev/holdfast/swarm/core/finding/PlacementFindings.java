@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Produces the {@link DataFindings} about services that have moved away from their local data, wait for the host with
@@ -105,7 +106,7 @@ final class PlacementFindings {
     }
 
     private static Finding waitingFinding(SwarmService spec, String dataHost, World world) {
-        List<String> remedy = new ArrayList<>(stepsToMakeAvailable(dataHost, world));
+        List<String> remedy = new ArrayList<>(stepsToStartOn(dataHost, spec, List.of(), world));
         remedy.add("Or, if " + dataHost + " is permanently lost, start the service on another host without its data:");
         remedy.add(updateCommand(spec, hostConstraints(spec), abandonOption(List.of(dataHost))));
         String text = "Its data is on " + dataHost + ".";
@@ -144,9 +145,14 @@ final class PlacementFindings {
 
         if (dataHosts.current().size() == 1) {
             String dataHost = dataHosts.former().getFirst();
-            remedy.add("To return to the data on " + dataHost + ", without anything written since the move:");
-            remedy.addAll(stepsToMakeAvailable(dataHost, world));
-            remedy.add(updateCommand(spec, hostConstraints(spec), constraintOption(dataHost, taskMap)));
+            remedy.addAll(stepsToStartOn(
+                    dataHost,
+                    spec,
+                    List.of(
+                            "To return to the data on " + dataHost
+                                    + ", without anything written since the move, make sure that no container there is using the volume, and run:",
+                            updateCommand(spec, hostConstraints(spec), constraintOption(dataHost, taskMap))),
+                    world));
             stayOption = optionToStayOn(dataHosts.current().getFirst(), spec, taskMap);
         }
         remedy.add("To continue without the data on " + formerHosts + ":");
@@ -159,6 +165,23 @@ final class PlacementFindings {
                         + String.join(" or ", dataHosts.current()) + " without its data",
                 "The old volume is on " + formerHosts + ".",
                 remedy);
+    }
+
+    /**
+     * Returns the steps that start the service on the host, ending with {@code lastSteps}. They are withheld while the
+     * host's agent reports a container of the service, because Swarm would not wait for that container to exit.
+     */
+    private static List<String> stepsToStartOn(String host, SwarmService spec, List<String> lastSteps, World world) {
+        boolean isVolumeInUse = findLiveNode(host, world.persistentState().taskMap())
+                .flatMap(node -> world.node(node.id()))
+                .flatMap(world::runningServicesOn)
+                .filter(serviceIds -> serviceIds.contains(spec.id()))
+                .isPresent();
+        return isVolumeInUse
+                ? List.of(
+                        spec.name() + " cannot safely start on " + host + " until its old container there has exited.")
+                : Stream.concat(stepsToMakeAvailable(host, world).stream(), lastSteps.stream())
+                        .toList();
     }
 
     /** Returns the steps that let the host accept tasks. Without them, a constraint would only stop the service. */

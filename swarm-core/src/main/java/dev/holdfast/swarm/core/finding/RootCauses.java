@@ -3,7 +3,9 @@ package dev.holdfast.swarm.core.finding;
 import static dev.holdfast.swarm.core.finding.FindingCode.ADVERTISEMENTS_REJECTED;
 import static dev.holdfast.swarm.core.finding.FindingCode.ADVERTISEMENTS_REWRITTEN;
 import static dev.holdfast.swarm.core.finding.FindingCode.CHECK_PENDING;
+import static dev.holdfast.swarm.core.finding.FindingCode.CONTAINER_LEFT_RUNNING;
 import static dev.holdfast.swarm.core.finding.FindingCode.DATA_HOST_UNAVAILABLE;
+import static dev.holdfast.swarm.core.finding.FindingCode.DATA_LEFT_BEHIND;
 import static dev.holdfast.swarm.core.finding.FindingCode.DOCKER_DOWN;
 import static dev.holdfast.swarm.core.finding.FindingCode.DOCKER_RULES_MISSING;
 import static dev.holdfast.swarm.core.finding.FindingCode.DOCKER_SOCKET_INACCESSIBLE;
@@ -28,6 +30,7 @@ import static dev.holdfast.swarm.core.finding.FindingCode.PORTS_UNREACHABLE;
 import static dev.holdfast.swarm.core.finding.FindingCode.RECOVERY_BLOCKED;
 import static dev.holdfast.swarm.core.finding.FindingCode.REPAIR_BLOCKED;
 import static dev.holdfast.swarm.core.finding.FindingCode.SERVICE_DEGRADED;
+import static dev.holdfast.swarm.core.finding.FindingCode.SERVICE_NOT_PINNED;
 import static dev.holdfast.swarm.core.finding.FindingCode.SERVICE_STARTING;
 import static dev.holdfast.swarm.core.finding.FindingCode.SERVICE_UNREACHABLE;
 import static dev.holdfast.swarm.core.finding.FindingCode.SPLIT_BRAIN_RISK;
@@ -40,6 +43,7 @@ import static dev.holdfast.swarm.core.finding.FindingCode.TWO_MASTERS;
 import static dev.holdfast.swarm.core.finding.FindingCode.VIP_CONFLICT;
 import static dev.holdfast.swarm.core.finding.FindingCode.VIP_LABEL_MISPLACED;
 import static dev.holdfast.swarm.core.finding.FindingCode.VIP_NOT_SERVED;
+import static dev.holdfast.swarm.core.finding.FindingCode.VOLUME_SHARED;
 
 import java.util.Comparator;
 import java.util.HashMap;
@@ -129,6 +133,17 @@ public final class RootCauses {
 
     /** The known links in order of precedence. The first match determines the cause of a finding. */
     private static final List<Link> LINKS = List.of(
+            // An old container comes first, because the remedies of these effects would start a task on its volume.
+            new Link(Set.of(VOLUME_SHARED), Match.SAME_SUBJECT, CONTAINER_LEFT_RUNNING),
+            new Link(
+                    Set.of(VOLUME_SHARED, CONTAINER_LEFT_RUNNING),
+                    Match.LISTED_BY_CAUSE,
+                    DATA_LEFT_BEHIND,
+                    DATA_HOST_UNAVAILABLE,
+                    SERVICE_NOT_PINNED,
+                    SERVICE_DEGRADED,
+                    SERVICE_UNREACHABLE,
+                    JOB_FAILED),
             // The only manager is broken. It considers all other nodes to be down, although the fault is its own.
             new Link(
                     Set.of(SWARM_NODE_UNHEALTHY),
@@ -281,7 +296,7 @@ public final class RootCauses {
             return false;
         }
         return switch (effect.code()) {
-            case HOST_UNREACHABLE, DATA_HOST_UNAVAILABLE -> true;
+            case HOST_UNREACHABLE, DATA_HOST_UNAVAILABLE, DATA_LEFT_BEHIND -> true;
             // Each service is shown once, with its most specific finding.
             case SERVICE_DEGRADED, JOB_FAILED -> !groupContains(cause, DATA_HOST_UNAVAILABLE, effect);
             // Show a complete outage always, and a partial one only if a lost host or node has caused it and the

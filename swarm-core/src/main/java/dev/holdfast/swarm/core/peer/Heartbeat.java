@@ -70,8 +70,7 @@ public record Heartbeat(
      *     them, because Swarm's task list has the same information, unless Holdfast has drained its node. They are also
      *     omitted if there are more than {@link #MAX_SERVICES}
      * @param dataLocations where the containers store their data, by service ID, if that is known
-     * @param sharedVolumes the cases, current or recent, in which two containers of one service used the same local
-     *     data at the same time
+     * @param sharedVolumes the old containers that use, or have recently used, the data of their service's next task
      * @param unreadyTasks the IDs of the tasks whose containers have a health check and are not passing it
      */
     public record Containers(
@@ -89,8 +88,7 @@ public record Heartbeat(
             runningServices = runningServices.filter(ids -> ids.size() <= MAX_SERVICES);
             dataLocations = dataLocations.map(Containers::truncate);
             sharedVolumes = sharedVolumes.stream()
-                    .sorted(Comparator.comparing((SharedVolume shared) -> !shared.isOngoing())
-                            .thenComparing(SharedVolume::serviceId))
+                    .sorted(Comparator.comparing(SharedVolume::state).thenComparing(SharedVolume::containerId))
                     .limit(MAX_SHARED_VOLUMES)
                     .collect(Collectors.toSet());
             unreadyTasks =

@@ -235,6 +235,7 @@ public enum Reason implements LabeledEnum {
     NODE_MAY_BE_DOWN("Swarm has marked the node Down or may do so, and could then start new tasks beside the old ones"),
     /** A node stays paused or drained, or a step waits, until tasks have stopped. */
     OLD_TASKS_RUNNING("old tasks may still be running on the node, and new ones would share their volumes"),
+    CONTAINER_LEFT_RUNNING("an old container of the service is still running, and a new task could share its volume"),
     /** A node is paused or drained so that its agent can restart Docker. */
     RESTART_NEEDED("the node is isolated from the overlay networks, and its agent needs to restart Docker"),
     CANNOT_DRAIN("a node needs to be drained, but Holdfast cannot do that safely"),

@@ -140,6 +140,8 @@ public final class PinRule implements Rule {
                 .filter(task -> task.nodeId().flatMap(world::node).stream().noneMatch(last::isAway))
                 .map(SwarmTask::timestamp)
                 .anyMatch(last.forceEntry().startedAt().wall()::isBefore);
-        return fitsPlannedHost && startedAfterForce;
+        return fitsPlannedHost
+                && startedAfterForce
+                && !world.hasLeftoverContainer(service.spec().id());
     }
 }

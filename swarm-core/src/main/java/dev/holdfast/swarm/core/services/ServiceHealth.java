@@ -172,7 +172,8 @@ public record ServiceHealth(
     private static List<CheckResult> pausedContainerResults(World world) {
         List<CheckResult> checks = new ArrayList<>();
         for (TaskContainer task : world.containers()) {
-            if (task.paused()) {
+            // The paused container may be the leftover one, which must not write again.
+            if (task.paused() && !world.hasLeftoverContainer(task.serviceId())) {
                 String text = "a task of %s is paused; to resume it, run sudo docker unpause %.12s"
                         .formatted(task.service(), task.containerId());
                 checks.add(CheckResult.ofService(Kind.CONTAINER, task.service(), false, text));

@@ -50,7 +50,8 @@ public final class TaskCheck {
                 .filter(service ->
                         workload.includesEndedTasks() || !tasksOf.apply(service).isEmpty())
                 .flatMap(service -> checkAwaitedNode(service, tasksOf.apply(service), world)
-                        .or(() -> new TaskCheck(service, tasksOf.apply(service), states).result())
+                        .or(() -> new TaskCheck(service, tasksOf.apply(service), states)
+                                .result(world.hasLeftoverContainer(service.id())))
                         .stream())
                 .toList();
     }
@@ -98,15 +99,19 @@ public final class TaskCheck {
         return new CheckResult(Kind.TASKS, Optional.of(service.name()), nodeId, State.NOT_KNOWN_YET, text);
     }
 
-    /** Returns the result, or empty for a healthy service that need not have tasks, such as a job. */
-    Optional<CheckResult> result() {
+    /**
+     * Returns the result, or empty for a healthy service that need not have tasks, such as a job.
+     *
+     * @param hasLeftover whether the service {@linkplain World#hasLeftoverContainer must not be started}
+     */
+    Optional<CheckResult> result(boolean hasLeftover) {
         if (summary.isHealthy()) {
             return Optional.of(
                             CheckResult.ofService(Kind.TASKS, service.name(), true, summary.describe(service.name())))
                     .filter(_ -> service.wantsTasks());
         }
         if (summary.crashLooping()) {
-            return Optional.of(failure());
+            return Optional.of(failure(hasLeftover));
         }
         if (history.tasks().anyMatch(states::neverBecomesHealthy)) {
             String text = summary.describe(service.name()) + ". Its tasks have been starting for more than "
@@ -114,7 +119,7 @@ public final class TaskCheck {
                     + " minutes, which usually means that its health check never passes";
             return Optional.of(CheckResult.ofService(Kind.CRASH_LOOP, service.name(), false, text));
         }
-        return Optional.of(checkUnknownNodes().or(this::checkStart).orElseGet(this::failure));
+        return Optional.of(checkUnknownNodes().or(this::checkStart).orElseGet(() -> failure(hasLeftover)));
     }
 
     /** Returns "not known yet" if all missing tasks are on nodes that have not contacted a new leader yet. */
@@ -145,8 +150,8 @@ public final class TaskCheck {
         return Optional.of(notKnownYet(service, Optional.empty(), summary.describe(service.name())));
     }
 
-    private CheckResult failure() {
-        String restart = ". To start it, run sudo docker service update --force " + service.name();
+    private CheckResult failure(boolean hasLeftover) {
+        String restart = hasLeftover ? "" : ". To start it, run sudo docker service update --force " + service.name();
         String text = summary.describe(service.name());
         if (history.tasks().anyMatch(states::wasStoppedByHealing)) {
             text += ". The recovery stopped a task, and Swarm will not replace it" + restart;

@@ -235,8 +235,8 @@ public sealed interface Query<T> {
     record ListUpToDateTasks(String nodeId) implements Query<ApiReply<Set<String>>> {}
 
     /**
-     * Finds the services that had two containers running at once on the same local data on this host, because a new
-     * task started before the old one had stopped. Each is mapped to a time at which both were running.
+     * Finds the old containers on this host that use, or have recently used, the data of their service's next task.
+     * Each is mapped to the last time at which it did.
      */
     record FindSharedVolumes() implements Query<Map<SharedVolume, Instant>> {
         /**

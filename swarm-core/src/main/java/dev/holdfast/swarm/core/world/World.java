@@ -29,6 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
@@ -207,6 +208,34 @@ public record World(
     /** Returns the latest result of {@link Query.FindSharedVolumes}. */
     public Map<SharedVolume, Instant> sharedVolumes() {
         return result(new Query.FindSharedVolumes()).orElse(Map.of());
+    }
+
+    /** Returns the {@link #sharedVolumes} of this node and of the other agents' nodes, by node ID. */
+    public Map<String, Set<SharedVolume>> sharedVolumesByNode() {
+        Map<String, Set<SharedVolume>> byNode = new TreeMap<>();
+        for (KnownPeers.Peer peer : peers().all()) {
+            Set<SharedVolume> reported = peer.report().containers().sharedVolumes();
+            // An old report does not show that the containers are still running.
+            boolean isCurrent = peer.reportedAt().isYoungerThan(SwarmSnapshot.MAX_AGE, now());
+            peer.report()
+                    .nodeId()
+                    .flatMap(this::node)
+                    .ifPresent(
+                            node -> byNode.put(node.id(), isCurrent ? reported : SharedVolume.endedOverlaps(reported)));
+        }
+        nodeId().ifPresent(id -> byNode.put(id, sharedVolumes().keySet()));
+        return byNode;
+    }
+
+    /**
+     * Returns whether a container of the service is running outside of Swarm's control. Swarm would start a new task on
+     * its volume without waiting for it, so Holdfast must neither start the service nor recommend that.
+     */
+    public boolean hasLeftoverContainer(String serviceId) {
+        return sharedVolumesByNode().values().stream()
+                .flatMap(Set::stream)
+                .anyMatch(shared ->
+                        shared.serviceId().equals(serviceId) && shared.state() == SharedVolume.State.LEFTOVER);
     }
 
     /** Returns the gossip according to the latest result of {@link Query.ListGossipPeers}. */

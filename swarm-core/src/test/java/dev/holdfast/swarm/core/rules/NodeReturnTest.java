@@ -18,9 +18,11 @@ import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.config.RecoveryPolicy;
+import dev.holdfast.swarm.core.finding.Advice;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.finding.Findings;
+import dev.holdfast.swarm.core.finding.RootCauses;
 import dev.holdfast.swarm.core.gate.HeartbeatFactory;
 import dev.holdfast.swarm.core.peer.ForceReport;
 import dev.holdfast.swarm.core.peer.Heartbeat;
@@ -37,9 +39,10 @@ import dev.holdfast.swarm.core.world.World;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -802,37 +805,91 @@ class NodeReturnTest {
         assertThat(host.runSeconds(1).actionLog()).isEqualTo(actions);
     }
 
+    private void report(SharedVolume.State... states) {
+        host.builder.stub(
+                new Query.FindSharedVolumes(),
+                Stream.of(states)
+                        .collect(Collectors.toMap(
+                                state -> new SharedVolume("db", "0123456789ab", state), _ -> host.now())));
+    }
+
     @Test
     void namesTheContainerToKillWhileBothStillRun() {
-        host.builder.stub(
-                new Query.FindSharedVolumes(), Map.of(new SharedVolume("db", Optional.of("0123456789ab")), host.now()));
+        report(SharedVolume.State.OVERLAPPING, SharedVolume.State.ENDED);
 
         assertThat(findings(FindingCode.VOLUME_SHARED)).singleElement().satisfies(finding -> {
+            assertThat(finding.isError()).isTrue();
             assertThat(finding.text())
                     .isEqualTo(
-                            "Two containers of db are running on the same volume. Swarm has replaced"
-                                    + " container 0123456789ab on host1, but both it and its replacement are still running. That can corrupt the data.");
-            assertThat(finding.remedy())
+                            "Two containers of db are running on the same volume. Swarm has replaced container 0123456789ab on host1, but both it and its replacement are still running. That can corrupt the data, so verify the most recent writes afterward.");
+            assertThat(Advice.forMessage(finding, "host1"))
                     .containsExactly(
-                            "docker kill 0123456789ab   # on host1; do not use docker stop, because a clean shutdown writes to the volume",
-                            "Check the service's log and verify its most recent writes. If the data is damaged, restore a backup.");
+                            "sudo docker kill 0123456789ab   # on host1; do not use docker stop, because a clean shutdown can overwrite newer data");
+            assertThat(Advice.forMessage(finding.asRemote("host1"), "host4"))
+                    .containsExactly(
+                            "If the old container is still running, run sudo docker kill CONTAINER on its host. Do not use docker stop, because a clean shutdown can overwrite newer data. Then verify the service's most recent writes, and restore a backup if the data is damaged. For details, run holdfast status on host1.");
         });
     }
 
     @Test
     void neverPutsAMalformedContainerIdIntoACommand() {
-        assertThat(new SharedVolume("db", Optional.of("$(reboot)abc"))).isEqualTo(SharedVolume.ended("db"));
+        assertThat(new SharedVolume("db", "$(reboot)abc", SharedVolume.State.LEFTOVER).containerId())
+                .isEqualTo("CONTAINER");
     }
 
     @Test
-    void reportsSharedVolumeUnlessTheServiceAsksForIt() {
-        host.builder.stub(new Query.FindSharedVolumes(), Map.of(SharedVolume.ended("db"), host.now()));
-        assertThat(findings(FindingCode.VOLUME_SHARED))
-                .map(Finding::text)
-                .containsExactly(
-                        "Two tasks of db used the same volume at once. On host1, the new task started before the old one had stopped, which can corrupt the data.");
+    void warnsAboutAnEndedOverlapUnlessTheServiceAsksForIt() {
+        report(SharedVolume.State.ENDED);
+        assertThat(findings(FindingCode.VOLUME_SHARED)).singleElement().satisfies(finding -> {
+            assertThat(finding.severity()).isEqualTo(FindingCode.Severity.WARNING);
+            assertThat(finding.text())
+                    .isEqualTo(
+                            "Two containers of db used the same volume at once. The replacement of container 0123456789ab on host1 started before that container had stopped, which can corrupt the data.");
+        });
 
         deploy(database().startFirst());
         assertThat(findings(FindingCode.VOLUME_SHARED)).isEmpty();
+    }
+
+    @Test
+    void doesNotRecommendStartingAServiceWhoseContainerWasRestartedByHand() {
+        host.tasks.set(
+                1, oldTask().desired(TaskState.SHUTDOWN).state(TaskState.FAILED).build());
+        host.runSeconds(120);
+        assertThat(findings(FindingCode.SERVICE_DEGRADED))
+                .singleElement()
+                .extracting(Finding::text)
+                .asString()
+                .contains("service update");
+
+        report(SharedVolume.State.LEFTOVER);
+        host.runSeconds(20);
+        assertThat(findings(FindingCode.SERVICE_DEGRADED))
+                .singleElement()
+                .extracting(Finding::text)
+                .asString()
+                .doesNotContain("service update");
+    }
+
+    @Test
+    void neitherRestartsAServiceWithALeftoverContainerNorRecommendsThat() {
+        report(SharedVolume.State.LEFTOVER);
+        host.builder.stub(
+                new Query.CheckStandaloneContainers(),
+                List.of(CheckResult.ofService(CheckResult.Kind.SERVICE_NAME, "db", false, "lost")));
+
+        assertThat(host.runSeconds(30).actionLog()).isEmpty();
+        Finding first = RootCauses.group(Findings.of(host.builder.runRound(), "host1")).stream()
+                .filter(finding -> finding.subject().startsWith("db"))
+                .findFirst()
+                .orElseThrow();
+        assertThat(first.flatten())
+                .map(Finding::code)
+                .containsExactly(FindingCode.CONTAINER_LEFT_RUNNING, FindingCode.SERVICE_UNREACHABLE);
+        assertThat(first.flatten())
+                .flatMap(Finding::remedy)
+                .singleElement()
+                .asString()
+                .startsWith("sudo docker kill ");
     }
 }

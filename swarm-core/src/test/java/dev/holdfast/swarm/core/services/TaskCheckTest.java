@@ -76,7 +76,7 @@ class TaskCheckTest {
                 .restartDelaySeconds(restartDelaySeconds)
                 .build();
         return new TaskCheck(service, tasks, new TaskStates(unreadyNodes, stoppedByHealing, Map.of(), NOW))
-                .result().stream()
+                .result(/* hasLeftover= */ false).stream()
                         .map(check -> switch (check.state()) {
                                     case FAILED -> "bad: ";
                                     case NOT_KNOWN_YET -> "unknown: ";

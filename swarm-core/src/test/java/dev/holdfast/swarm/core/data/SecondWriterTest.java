@@ -1,0 +1,63 @@
+package dev.holdfast.swarm.core.data;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.swarm.core.cluster.Availability;
+import dev.holdfast.swarm.core.cluster.DataLocation;
+import dev.holdfast.swarm.core.cluster.SharedVolume;
+import dev.holdfast.swarm.core.cluster.TaskState;
+import dev.holdfast.swarm.core.finding.DataFindings;
+import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.swarm.core.finding.FindingCode;
+import dev.holdfast.swarm.core.finding.RootCauses;
+import dev.holdfast.swarm.core.world.Query;
+import java.time.Instant;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** Tests that no remedy starts a task on a volume that a running container uses. */
+class SecondWriterTest {
+    private static final Map<SharedVolume, Instant> LEFTOVER =
+            Map.of(new SharedVolume("db", "0123456789ab", SharedVolume.State.LEFTOVER), Instant.EPOCH);
+
+    private final DataFixture swarm = new DataFixture().poll();
+
+    @Test
+    void withholdsTheMoveBackWhileTheOldContainerRuns() {
+        swarm.runsOn("m2").poll().agentReportsData(3, DataLocation.LOCAL);
+
+        assertThat(swarm.findingText(FindingCode.DATA_LEFT_BEHIND)).isEqualTo("""
+                db was moved to host2 without its data. The old volume is on host3.
+                db cannot safely start on host3 until its old container there has exited.
+                To continue without the data on host3:
+                sudo docker service update --constraint-add node.hostname==host2 --label-add holdfast.abandon=host3 db""");
+    }
+
+    @Test
+    void reportsALeftoverContainerFirstAndWithTheOnlyRemedy() {
+        swarm.runsOn("m1").poll().runsOn("m2").poll();
+        swarm.builder.stub(new Query.FindSharedVolumes(), LEFTOVER);
+
+        assertThat(RootCauses.group(DataFindings.of(swarm.builder.world())).stream()
+                        .flatMap(Finding::withVisibleEffects)
+                        .flatMap(finding -> Stream.concat(Stream.of(finding.text()), finding.remedy().stream())))
+                .containsExactly(
+                        "An old container of db is still running on host1. Container 0123456789ab was restarted by hand, so Swarm no longer manages it. A task that starts on host1 would use the same volume, which can corrupt the data.",
+                        "sudo docker kill 0123456789ab   # on host1; do not use docker stop, because a clean shutdown can overwrite newer data",
+                        "db was moved to host2 without its data. The old volume is on host3, host1.");
+    }
+
+    @Test
+    void withholdsTheActivationOfAPausedNodeWhileTheOldContainerRuns() {
+        swarm.constraints.add("node.hostname==host3");
+        swarm.removeTasks().addTask("m3", TaskState.SHUTDOWN, TaskState.RUNNING);
+        swarm.setAvailability(3, Availability.PAUSE).poll().agentReportsData(3, DataLocation.LOCAL);
+
+        assertThat(swarm.findingText(FindingCode.DATA_HOST_UNAVAILABLE)).isEqualTo("""
+                db is down until host3 is available. Its data is on host3.
+                db cannot safely start on host3 until its old container there has exited.
+                Or, if host3 is permanently lost, start the service on another host without its data:
+                sudo docker service update --constraint-rm node.hostname==host3 --label-add holdfast.abandon=host3 db""");
+    }
+}
