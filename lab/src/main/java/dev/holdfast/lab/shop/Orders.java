@@ -15,6 +15,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /**
@@ -29,6 +30,7 @@ public final class Orders implements AutoCloseable {
 
     private final Store store;
     private final List<Host> clients;
+    private final Supplier<String> address;
     private final AtomicLong numbers = new AtomicLong();
     private final Queue<Receipt> receipts = new ConcurrentLinkedQueue<>();
     private volatile boolean running = true;
@@ -44,6 +46,12 @@ public final class Orders implements AutoCloseable {
 
     /** Starts writing. */
     public Orders(Store store, List<Host> clients) {
+        this(store, clients, () -> AgentCluster.VIP);
+    }
+
+    /** Starts writing to another address than the VIP. The clients ask for it each time that they connect. */
+    Orders(Store store, List<Host> clients, Supplier<String> address) {
+        this.address = address;
         this.store = store;
         this.clients = List.copyOf(clients);
         // A thread inherits the network namespace of the thread that starts it.
@@ -54,7 +62,7 @@ public final class Orders implements AutoCloseable {
     private void writeUntilClosed(Host client) {
         while (running) {
             try (Socket socket = new Socket()) {
-                Store.Session session = store.connect(socket, AgentCluster.VIP);
+                Store.Session session = store.connect(socket, address.get());
                 while (running) {
                     long order = numbers.incrementAndGet();
                     session.write(order);
@@ -123,7 +131,7 @@ public final class Orders implements AutoCloseable {
                 store.service() + " to list its orders",
                 limit,
                 () -> addresses.stream()
-                        .flatMap(address -> countAt(address).stream())
+                        .flatMap(server -> countAt(server).stream())
                         .findFirst()
                         .orElse(null));
     }
@@ -133,12 +141,12 @@ public final class Orders implements AutoCloseable {
         return countAt(AgentCluster.VIP);
     }
 
-    private Optional<Count> countAt(String address) {
+    private Optional<Count> countAt(String server) {
         // Copy the receipts before reading the store, so that an order written in the meantime does not count as lost.
         List<Long> acknowledged = receipts.stream().map(Receipt::order).toList();
         return clients.getFirst().call(() -> {
             try (Socket socket = new Socket()) {
-                Set<Long> kept = store.connect(socket, address).orders();
+                Set<Long> kept = store.connect(socket, server).orders();
                 long lost = acknowledged.stream()
                         .filter(order -> !kept.contains(order))
                         .count();

@@ -70,8 +70,8 @@ public final class Shop {
     // exits, so even the briefest overlap is detected.
     private static final String MARK_VOLUME = """
         /usr/bin/date +%s%3N >>/data/starts
-        exec 9>>/data/lock
-        /usr/bin/flock -n 9 || date >>/data/second-writer
+        exec 8>>/data/lock
+        /usr/bin/flock -n 8 || date >>/data/second-writer
         """;
 
     private Shop() {}
@@ -170,9 +170,15 @@ public final class Shop {
     private static void create(Dockerd manager, String name, String script, String... options) {
         List<String> all = new ArrayList<>(List.of(options));
         all.addAll(List.of("--network=" + NETWORK, "--endpoint-mode=dnsrr", "--hostname={{.Node.Hostname}}"));
-        programMounts(Dockerd::pathOf)
-                .forEach((target, source) -> all.add("--mount=type=bind,readonly,dst=" + target + ",src=" + source));
+        all.addAll(mountOptions());
         Swarm.createService(manager, name, all, "sh", "-ec", LIBRARY_PATH + script);
+    }
+
+    /** Returns the mounts for the programs as options for {@code docker service create}. */
+    static List<String> mountOptions() {
+        return programMounts(Dockerd::pathOf).entrySet().stream()
+                .map(mount -> "--mount=type=bind,readonly,dst=" + mount.getKey() + ",src=" + mount.getValue())
+                .toList();
     }
 
     /** Returns the read-only mounts that provide the programs in a container, as a map from target to source. */
