@@ -216,6 +216,18 @@ class ConfigHostChecksTest {
     }
 
     @Test
+    void warnsAboutMissingFenceCheck() throws ConfigException {
+        LoadedConfig loaded = new HoconLoader(Map.of(), () -> "this-host").load("test.conf", """
+                holdfast.vrrp.instances.VI_1 { interface = eth0, virtual-router-id = 51, addresses = ["10.0.0.70/24"] }
+                holdfast.swarm.heal.fence-check = ["/etc/holdfast/is-powered-off"]
+                """);
+
+        assertThat(ConfigHostChecks.run(loaded, new FakeHost().withInterfaces("eth0")))
+                .extracting(warning -> warning.position().line() + " " + warning.reason())
+                .containsExactly("2 SCRIPT_MISSING");
+    }
+
+    @Test
     void acceptsExistingDirectoryAsHook() throws ConfigException {
         LoadedConfig loaded = new HoconLoader(Map.of(), () -> "this-host").load("test.conf", """
                 holdfast.vrrp.instances.VI_1 {
