@@ -42,8 +42,8 @@ services:
       - /var/run/docker.sock:/var/run/docker.sock
       # Lets Holdfast check daemon.json, so that it does not restart a Docker daemon that would fail to start.
       - /etc/docker:/etc/docker:ro
-      # Lets a forced recovery preserve the node's --listen-addr and --data-path-addr. If Docker uses a different
-      # data-root, change both paths.
+      # Lets Holdfast check the Raft log, the node's key and the free space before a forced recovery, and preserve the
+      # node's --listen-addr and --data-path-addr. If Docker uses a different data-root, change both paths.
       - /var/lib/docker/swarm:/var/lib/docker/swarm:ro
       # The host's CA certificates, for an alert URL that uses a private CA, and the host's time zone.
       - /etc/ssl/certs:/etc/ssl/certs:ro

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.net.URI;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -42,6 +43,44 @@ final class ContainerImage {
                         "-v /var/run/docker.sock",
                         "-v " + URI.create(engine.url()).getPath())
                 .replace("-v /var/lib/holdfast", "-v " + engine.host().directory() + "/state");
+    }
+
+    /**
+     * Installs the shipped Compose file. Only the volumes' host paths change, because lab hosts share one file system.
+     */
+    static void installCompose(Dockerd engine) throws IOException {
+        load(engine);
+        engine.host()
+                .write(
+                        "compose.yaml",
+                        Files.readString(ROOT.resolve("deploy/compose.yaml"))
+                                .replaceAll("- (/[a-z/]+/holdfast):", "- ./host$1:")
+                                .replace(
+                                        "- /var/run/docker.sock",
+                                        "- " + URI.create(engine.url()).getPath())
+                                .replace("/var/lib/docker", engine.data().toString()));
+    }
+
+    /** Lab hosts have no systemd. This stand-in restarts Docker, and only exists in its mount namespace. */
+    static void provideSystemctl(Dockerd engine) {
+        Host host = engine.host();
+        host.exec("mkdir", "-p", "bin");
+        host.writeScript(
+                "bin/systemctl",
+                "#!/bin/sh\ncd %s && touch restart && kill $(cat pid) && exec sleep 60\n"
+                        .formatted(engine.data().getParent()));
+        host.exec(
+                "nsenter",
+                "--mount",
+                "--pid",
+                "--target=" + engine.pid(),
+                "mount",
+                "-t",
+                "overlay",
+                "overlay",
+                "-o",
+                "lowerdir=" + host.directory() + "/bin:/usr/bin",
+                "/usr/bin");
     }
 
     static String documentedLine() {

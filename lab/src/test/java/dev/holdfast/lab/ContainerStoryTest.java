@@ -70,7 +70,7 @@ class ContainerStoryTest {
         SwarmCluster cluster = startSwarm(lab);
         cluster.engines().forEach(ContainerImage::load);
         for (Dockerd engine : cluster.engines()) {
-            provideSystemctl(engine);
+            ContainerImage.provideSystemctl(engine);
             engine.host()
                     .start(
                             "run",
@@ -84,7 +84,7 @@ class ContainerStoryTest {
         Consumer<List<Dockerd>> powerOn = engines -> {
             engines.forEach(engine -> engine.host().link().restore());
             engines.forEach(engine -> engine.relaunch(lab));
-            engines.forEach(ContainerStoryTest::provideSystemctl);
+            engines.forEach(ContainerImage::provideSystemctl);
         };
 
         runScenario(
@@ -97,28 +97,6 @@ class ContainerStoryTest {
                         powerOff,
                         powerOn,
                         (engine, words) -> on(engine, "docker exec holdfast holdfast " + words + " 2>&1 || true")));
-    }
-
-    /** Lab hosts have no systemd. This stand-in restarts Docker, and only exists in its mount namespace. */
-    private static void provideSystemctl(Dockerd engine) {
-        Host host = engine.host();
-        host.exec("mkdir", "-p", "bin");
-        host.writeScript(
-                "bin/systemctl",
-                "#!/bin/sh\ncd %s && touch restart && kill $(cat pid) && exec sleep 60\n"
-                        .formatted(engine.data().getParent()));
-        host.exec(
-                "nsenter",
-                "--mount",
-                "--pid",
-                "--target=" + engine.pid(),
-                "mount",
-                "-t",
-                "overlay",
-                "overlay",
-                "-o",
-                "lowerdir=" + host.directory() + "/bin:/usr/bin",
-                "/usr/bin");
     }
 
     private SwarmCluster startSwarm(Lab lab) {

@@ -1,12 +1,9 @@
 package dev.holdfast.lab;
 
-import static dev.holdfast.lab.ContainerImage.ROOT;
 import static dev.holdfast.lab.ContainerImage.on;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
-import java.net.URI;
-import java.nio.file.Files;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -27,22 +24,6 @@ class ContainerTest {
     private static final Duration LONG = Duration.ofMinutes(5);
     private static final String AGENT = "agent.Main run";
     private static final String START = "To start Holdfast, run: sudo docker compose up -d";
-
-    /**
-     * Installs the shipped Compose file. Only the volumes' host paths change, because lab hosts share one file system.
-     */
-    private static void install(Dockerd engine) throws IOException {
-        ContainerImage.load(engine);
-        engine.host()
-                .write(
-                        "compose.yaml",
-                        Files.readString(ROOT.resolve("deploy/compose.yaml"))
-                                .replaceAll("- (/[a-z/]+/holdfast):", "- ./host$1:")
-                                .replace(
-                                        "- /var/run/docker.sock",
-                                        "- " + URI.create(engine.url()).getPath())
-                                .replace("/var/lib/docker", engine.data().toString()));
-    }
 
     private static String state(Dockerd engine, String field) {
         return engine.docker("inspect", "--format={{.State." + field + "}}", "holdfast");
@@ -110,7 +91,7 @@ class ContainerTest {
         for (Dockerd engine : engines) {
             engine.awaitReady();
 
-            install(engine);
+            ContainerImage.installCompose(engine);
         }
         return engines;
     }

@@ -159,9 +159,8 @@ class HandMadeContainerTest {
                 "the forecast",
                 Await.LIMIT,
                 () -> holdfast(a, "whatif --lose b")
-                        .contains(
-                                "You must then restart Docker on that host yourself: the agent's container was not started"
-                                        + " with --restart always."));
+                        .contains("because it cannot restart Docker there: the agent's container was not started"
+                                + " with --restart always."));
 
         on(a, "docker update --restart always holdfast");
         Await.until(

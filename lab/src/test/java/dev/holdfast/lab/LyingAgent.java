@@ -120,7 +120,7 @@ final class LyingAgent {
                         Optional.of(cluster),
                         Optional.of("nobody"),
                         new StateVersion(HUGE, Long.MAX_VALUE),
-                        /* lastLogIndex= */ 0),
+                        /* lastLogIndex= */ Optional.empty()),
                 Heartbeat.Containers.EMPTY,
                 Heartbeat.Healing.INITIAL,
                 AddressReport.EMPTY);

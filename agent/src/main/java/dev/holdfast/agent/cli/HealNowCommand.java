@@ -53,10 +53,35 @@ record HealNowCommand(Output output) implements Subcommand {
                     + " changed; answer yes at the prompt, or use --yes");
         }
         HealNow.Outcome outcome = new ControlClient(runDir, HEAL_TIMEOUT).send("heal-now", HealNow.Outcome.class);
-        String text = describeOutcome(outcome);
-        if (!outcome.networkWorks()) {
-            return output.reportFailure(text);
-        }
+        return switch (outcome.result()) {
+            case SUCCESS -> reportProgress(outcome);
+            case FAILURE -> output.reportFailure("the forced recovery failed: " + outcome.detail());
+            case CANCELED -> output.reportFailure("the forced recovery was canceled: " + outcome.detail());
+            case RUNNING, UNKNOWN, INCOMPLETE ->
+                output.reportFailure("the result of the forced recovery is unknown; to check, run: holdfast status");
+        };
+    }
+
+    private ExitCode reportProgress(HealNow.Outcome outcome) {
+        String leader = outcome.host() + " is now the Swarm's leader";
+        return switch (outcome.progress().orElseThrow()) {
+            case COMPLETE ->
+                reportSuccess(
+                        "The Swarm has recovered, and " + outcome.host()
+                                + " is its leader. The services are restarting; run 'docker service ls' to follow their progress.");
+            case RESTART_DUE ->
+                reportSuccess(leader + ". To complete the recovery, Holdfast is about to restart Docker, which also"
+                        + " restarts Holdfast's container. To follow the progress, run: holdfast status");
+            case RESTART_BLOCKED ->
+                output.reportFailure(leader + ", but Holdfast cannot restart Docker to complete the recovery: "
+                        + outcome.detail() + ". For the next step, run: holdfast status");
+            case NETWORK_DOWN ->
+                output.reportFailure(
+                        leader + ", but its overlay networks did not come up. For the cause, run: holdfast status");
+        };
+    }
+
+    private ExitCode reportSuccess(String text) {
         output.out().println(text);
         return ExitCode.DONE;
     }
@@ -101,23 +126,5 @@ record HealNowCommand(Output output) implements Subcommand {
                     .formatted(preview.explanation(), preview.reason()));
         }
         return text.toString();
-    }
-
-    private static String describeOutcome(HealNow.Outcome outcome) {
-        return switch (outcome.result()) {
-            case SUCCESS -> {
-                if (outcome.networkWorks()) {
-                    yield "The Swarm has recovered, and this host is its leader (" + outcome.detail()
-                            + "). The services are restarting; run 'docker service ls' to follow their progress.";
-                }
-                yield "this host is now the Swarm's leader (" + outcome.detail()
-                        + "), but its overlay networks did not come up. To"
-                        + " fix that, run: sudo systemctl restart docker";
-            }
-            case FAILURE -> "the forced recovery failed: " + outcome.detail();
-            case CANCELED -> "the forced recovery was canceled: " + outcome.detail();
-            case RUNNING, UNKNOWN, INCOMPLETE ->
-                "the result of the forced recovery is unknown; to check, run: holdfast status";
-        };
     }
 }

@@ -46,7 +46,7 @@ class StatusAndHealCommandsTest {
             {"state": "HAS_LEADER", "detail": "2 managers", "wouldForce": false, "advertise": null,
              "reason": "has-leader", "explanation": "the Swarm has a leader", "managers": [], "overridden": []}""";
     private static final String OUTCOME_RECOVERED = """
-            {"result": "success", "networkWorks": true, "detail": "Docker answered m1", "reason": "quorum-lost", "explanation": ""}""";
+            {"result": "success", "progress": "complete", "host": "a", "detail": "Docker answered m1", "reason": "quorum-lost", "explanation": ""}""";
     private static final String OUTCOME_FAILED = """
             {"result": "failure", "detail": "Docker answered 500", "reason": "quorum-lost", "explanation": ""}""";
     /** The state of the reconciler's repair rules: a rejoin is waiting for its grace period to end. */
@@ -206,12 +206,22 @@ class StatusAndHealCommandsTest {
 
     @Test
     void healNowFailsIfOverlayNetworkStaysDown() {
-        outcome = "{\"result\": \"success\", \"networkWorks\": false, \"detail\": \"200\"}";
+        outcome = "{\"result\": \"success\", \"progress\": \"network-down\", \"host\": \"a\", \"detail\": \"200\"}";
         assertThat(run(Terminal.NON_INTERACTIVE, "heal", "now", "--yes")).isEqualTo(ExitCode.FAILED);
         assertThat(out.toString()).contains("stops the service containers on this host", "restarts Docker");
         assertThat(err.toString())
                 .contains("its overlay networks did not come up")
                 .doesNotContain("canceled");
+    }
+
+    @Test
+    void healNowSucceedsIfOnlyTheRestartOfItsContainerIsLeft() {
+        outcome = OUTCOME_RECOVERED.replace("complete", "restart-due");
+        assertThat(run(Terminal.NON_INTERACTIVE, "heal", "now", "--yes")).isEqualTo(ExitCode.DONE);
+        assertThat(out.toString()).endsWith("""
+                a is now the Swarm's leader. To complete the recovery, Holdfast is about to restart Docker, which \
+                also restarts Holdfast's container. To follow the progress, run: holdfast status
+                """);
     }
 
     @Test

@@ -89,7 +89,8 @@ public final class WorldBuilder {
                 start,
                 new SwarmConfig(true, SwarmConfig.DEFAULT_DOCKER_HOST, Optional.empty(), heal, Set.of()),
                 PersistentState.INITIAL);
-        DaemonInfo daemon = new DaemonInfo(/* runId= */ Optional.of("first"), /* restartObstacle= */ Optional.empty());
+        DaemonInfo daemon =
+                new DaemonInfo(/* runId= */ Optional.of("first"), List.of(), /* restartObstacle= */ Optional.empty());
         stub(new Query.InspectDaemon(), new ApiReply.Ok<>(daemon));
         stub(new Query.CheckStorage(), StorageStatus.HEALTHY);
         stub(new Query.ListLocalAddresses(), Set.of(InetAddress.ofLiteral("10.0.0.1")));
@@ -129,7 +130,7 @@ public final class WorldBuilder {
                         Optional.of(CLUSTER.id()),
                         state == SwarmState.HAS_LEADER ? Optional.of("m1") : Optional.empty(),
                         new StateVersion(/* epoch= */ 0, /* index= */ 10),
-                        /* lastLogIndex= */ 0),
+                        /* lastLogIndex= */ Optional.empty()),
                 Heartbeat.Containers.EMPTY,
                 new Heartbeat.Healing(
                         RecoveryPolicy.GUARDED,

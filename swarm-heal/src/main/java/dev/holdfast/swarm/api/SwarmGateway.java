@@ -3,6 +3,7 @@ package dev.holdfast.swarm.api;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.DockerReplies;
 import dev.holdfast.swarm.core.cluster.ForceRequest;
+import java.nio.file.Path;
 import java.util.Optional;
 
 /**
@@ -37,18 +38,17 @@ public interface SwarmGateway {
         return Optional.empty();
     }
 
-    /**
-     * Reads the index of the last entry in the Raft log on disk. Returns 0, which precedes all entries, if no entry
-     * is readable.
-     */
-    long readLastLogIndex();
+    /** Returns the path at which this process finds the Swarm's state in Docker's data root, if it can see it. */
+    default Optional<Path> swarmDirectory() {
+        return Optional.empty();
+    }
 
-    /**
-     * Reads from disk whether the node's key is encrypted, as it is with autolock. Returns false if the key is
-     * unreadable.
-     */
-    default boolean isKeyEncrypted() {
-        return false;
+    /** Reads the index of the last entry in the Raft log on disk. Returns empty if no entry is readable. */
+    Optional<Long> readLastLogIndex();
+
+    /** Reads from disk whether the node's key is encrypted, as it is with autolock. Returns empty if it is unreadable. */
+    default Optional<Boolean> isKeyEncrypted() {
+        return Optional.empty();
     }
 
     /**

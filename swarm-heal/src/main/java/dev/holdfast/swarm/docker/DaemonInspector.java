@@ -3,42 +3,48 @@ package dev.holdfast.swarm.docker;
 import com.fasterxml.jackson.core.JacksonException;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectReader;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.DaemonInfo;
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.HttpURLConnection;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 
 /**
- * Reads the {@link DaemonInfo}, which includes any reason not to restart Docker. A restart applies every edit to
- * {@code daemon.json} since the last start, so a bad edit would leave Docker down. The settings that conflict with
- * Swarm mode are those that {@code Config.IsSwarmCompatible} in Moby rejects.
+ * Reads the {@link DaemonInfo}, which includes the reasons not to restart Docker. A restart applies every edit to
+ * {@code daemon.json} since the last start, so a bad edit would leave Docker down. Thread-safe.
  */
 final class DaemonInspector {
-    private DaemonInspector() {}
+    private static final Path DEFAULT_CONFIG_FILE = Path.of("/etc/docker/daemon.json");
+    private static final int MAX_CONFIG_BYTES = 1 << 20;
 
-    /**
-     * Inspects the running daemon.
-     *
-     * @param settingsFile the daemon's {@code daemon.json}, if its location is known
-     */
-    static ApiReply<DaemonInfo> read(DockerApi api, Optional<Path> settingsFile) {
-        return readRunId(api)
-                .flatMap(runId -> readVersion(api).flatMap(version -> {
-                    Optional<String> startError = settingsFile.flatMap(file -> findStartError(file, version));
-                    return checkAgentSurvivesRestart(api)
-                            .map(obstacle -> new DaemonInfo(runId, startError.or(() -> obstacle)));
-                }));
+    private final DockerApi api;
+    private final DaemonValidator validator;
+
+    DaemonInspector(DockerApi api) {
+        this.api = api;
+        this.validator = new DaemonValidator(api.client());
+    }
+
+    /** Inspects the running daemon. */
+    ApiReply<DaemonInfo> read() {
+        return readRunId()
+                .flatMap(runId -> readVersion()
+                        .flatMap(version -> checkAgentSurvivesRestart()
+                                .map(obstacle -> new DaemonInfo(runId, findStartErrors(version), obstacle))));
     }
 
     /**
      * Returns the reason, if any, why a containerized agent would not come back after a restart of Docker. Holdfast may
      * have drained this node for the restart, and only a running agent can undo that.
      */
-    private static ApiReply<Optional<String>> checkAgentSurvivesRestart(DockerApi api) {
+    private ApiReply<Optional<String>> checkAgentSurvivesRestart() {
         if (!OwnContainer.exists()) {
             return new ApiReply.Ok<>(Optional.empty());
         }
@@ -49,7 +55,7 @@ final class DaemonInspector {
                         .filter(_ -> !own.returnsWithDocker()));
     }
 
-    private static ApiReply<String> readVersion(DockerApi api) {
+    private ApiReply<String> readVersion() {
         return api.get("/version", JsonNode.class).map(response -> DockerJson.text(response, "Version"));
     }
 
@@ -57,7 +63,7 @@ final class DaemonInspector {
      * Identifies the current run of the daemon. The API reports no start time, so this returns the ID of the default
      * bridge network, which the daemon recreates at each start.
      */
-    private static ApiReply<Optional<String>> readRunId(DockerApi api) {
+    private ApiReply<Optional<String>> readRunId() {
         ApiReply<JsonNode> reply = api.get("/networks/bridge", JsonNode.class);
         if (reply instanceof ApiReply.Refused<JsonNode> refused
                 && refused.status() == HttpURLConnection.HTTP_NOT_FOUND) {
@@ -66,38 +72,70 @@ final class DaemonInspector {
         return reply.map(network -> DockerJson.nonEmpty(DockerJson.text(network, "Id")));
     }
 
-    /**
-     * Returns advice for the operator if the settings file would prevent this Docker version from starting with a
-     * Swarm.
-     */
-    static Optional<String> findStartError(Path file, String version) {
-        // Before version 23, Docker rejects an empty file and ignores text after the JSON object.
-        boolean before23 = version.matches("(1\\d|20)\\..*");
-        String invalid = "first fix " + file + ", which is not valid JSON";
-        try {
-            ObjectReader reader = before23
-                    ? DockerJson.JSON.reader()
-                    : DockerJson.JSON.reader(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
-            JsonNode settings = reader.readTree(Files.readAllBytes(OwnContainer.hostFile(file)));
-            if (before23 && settings.isMissingNode()) {
-                return Optional.of(invalid);
-            }
-            if (DockerJson.text(settings, "firewall-backend").equals("nftables")
-                    && settings.path("iptables").asBoolean(true)
-                    && !settings.at("/features/swarm-nftables").asBoolean()) {
-                return Optional.of("first remove the nftables backend from " + file
-                        + ", because it is incompatible with Swarm mode");
-            }
-            if (settings.path("live-restore").asBoolean()) {
-                return Optional.of(
-                        "first remove live-restore from " + file + ", because it is incompatible with Swarm mode");
-            }
-            return Optional.empty();
-        } catch (JacksonException e) {
-            return Optional.of(invalid);
-        } catch (IOException e) {
-            // Most hosts have no such file.
-            return Optional.empty();
+    /** Returns every known reason why the daemon would not start again as a Swarm node. */
+    private List<String> findStartErrors(String version) {
+        Optional<DaemonProcess> daemon = DaemonProcess.find();
+        boolean isDefaultSocket = api.client().dockerHost().toString().matches("unix://(/var)?/run/docker\\.sock");
+        if (daemon.isEmpty() && !isDefaultSocket) {
+            // Nothing shows which file belongs to the daemon behind this socket.
+            return List.of();
         }
+        Optional<Path> customFile = daemon.flatMap(DaemonProcess::configFile);
+        Path file = customFile.orElse(DEFAULT_CONFIG_FILE);
+        HostFiles files =
+                daemon.flatMap(process -> HostFiles.ofProcess(process.pid())).orElseGet(HostFiles::ofThisHost);
+        List<String> errors = new ArrayList<>();
+        // If this process cannot read the file, Docker may still be able to check it.
+        byte[] content = {};
+        try (InputStream in = Files.newInputStream(files.resolve(file))) {
+            content = in.readNBytes(MAX_CONFIG_BYTES);
+            errors.addAll(findSwarmConflicts(file, parse(content, version)));
+        } catch (JacksonException _) {
+            return List.of(file + " is not valid JSON");
+        } catch (IOException e) {
+            if (e instanceof NoSuchFileException && customFile.isEmpty()) {
+                // Most hosts have no such file, and Docker has already accepted its flags.
+                return List.of();
+            }
+        }
+        if (daemon.isPresent() && !isBefore23(version)) {
+            validator
+                    .findError(daemon.get(), ByteBuffer.wrap(content))
+                    .ifPresent(error -> errors.add("dockerd --validate rejects " + file + ": " + error));
+        }
+        return errors;
+    }
+
+    private static boolean isBefore23(String version) {
+        return version.matches("(1\\d|20)\\..*");
+    }
+
+    /**
+     * Parses the configuration file as the given version of Docker does. Before version 23, Docker rejects an empty
+     * file and ignores text after the JSON object.
+     */
+    static JsonNode parse(byte[] content, String version) throws IOException {
+        return isBefore23(version)
+                ? DockerJson.JSON.readValue(content, JsonNode.class)
+                : DockerJson.JSON
+                        .reader(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
+                        .readTree(content);
+    }
+
+    /**
+     * Returns the settings that {@code dockerd --validate} accepts, but with which Docker refuses to start a Swarm node
+     * ({@code Config.IsSwarmCompatible} in Moby).
+     */
+    static List<String> findSwarmConflicts(Path file, JsonNode settings) {
+        List<String> conflicts = new ArrayList<>();
+        if (DockerJson.text(settings, "firewall-backend").equals("nftables")
+                && settings.path("iptables").asBoolean(true)
+                && !settings.at("/features/swarm-nftables").asBoolean()) {
+            conflicts.add(file + " selects the nftables backend, which is incompatible with Swarm mode");
+        }
+        if (settings.path("live-restore").asBoolean()) {
+            conflicts.add(file + " enables live-restore, which is incompatible with Swarm mode");
+        }
+        return conflicts;
     }
 }

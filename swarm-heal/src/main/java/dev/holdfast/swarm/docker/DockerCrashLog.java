@@ -1,12 +1,9 @@
 package dev.holdfast.swarm.docker;
 
-import java.io.IOException;
-import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
+import dev.holdfast.swarm.core.cluster.ApiReply;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
@@ -27,7 +24,6 @@ final class DockerCrashLog {
 
     private static final Duration READ_INTERVAL = Duration.ofSeconds(30);
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
-    private static final int MAX_BYTES = 1 << 20;
     private static final int MAX_LINE_LENGTH = 300;
     /** Matches a Go stack frame in etcd's write-ahead log package, which reads the Raft log. */
     private static final Pattern WAL_STACK_FRAME = Pattern.compile("\\w{0,20}/wal\\.\\S{1,80}\\(");
@@ -64,7 +60,9 @@ final class DockerCrashLog {
         if (cacheExpired && reading.compareAndSet(false, true)) {
             Thread.ofVirtual().name("docker-log").start(() -> {
                 try {
-                    cause = findCrashLine(read());
+                    cause = HostCommand.run(command, TIMEOUT) instanceof ApiReply.Ok<HostCommand.Exit>(var exit)
+                            ? findCrashLine(exit.output())
+                            : Optional.empty();
                 } finally {
                     lastReadNanos = System.nanoTime();
                     reading.set(false);
@@ -82,22 +80,6 @@ final class DockerCrashLog {
 
     private void expireCache() {
         lastReadNanos = System.nanoTime() - READ_INTERVAL.toNanos();
-    }
-
-    private String read() {
-        try {
-            Process process = new ProcessBuilder(command)
-                    .redirectError(ProcessBuilder.Redirect.DISCARD)
-                    .start();
-            process.onExit()
-                    .orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
-                    .exceptionally(_ -> process.destroyForcibly());
-            try (InputStream out = process.getInputStream()) {
-                return new String(out.readNBytes(MAX_BYTES), StandardCharsets.UTF_8);
-            }
-        } catch (IOException e) {
-            return "";
-        }
     }
 
     /** Returns the log line that shows why the daemon crashed, or empty if its last run did not end in a crash. */

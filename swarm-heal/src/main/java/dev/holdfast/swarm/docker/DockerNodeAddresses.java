@@ -29,9 +29,9 @@ record DockerNodeAddresses(NodeAddresses previous) {
     /** Reads the options from {@code docker-state.json}. The result is empty if the file is unreadable. */
     static Optional<NodeAddresses> read(String dataRoot) {
         try {
-            JsonNode state =
-                    DockerJson.JSON.readTree(OwnContainer.hostFile(Path.of(dataRoot, "swarm/docker-state.json"))
-                            .toFile());
+            JsonNode state = DockerJson.JSON.readTree(HostFiles.ofThisHost()
+                    .resolve(Path.of(dataRoot, "swarm/docker-state.json"))
+                    .toFile());
             return Optional.of(new NodeAddresses(
                     nonEmpty(text(state, "ListenAddr")),
                     nonEmpty(text(state, "AdvertiseAddr")),

@@ -32,7 +32,6 @@ import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.docker.DockerJson.ServiceModel;
 import dev.holdfast.swarm.docker.DockerJson.TaskModel;
 import java.net.HttpURLConnection;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -55,19 +54,13 @@ public final class DockerServiceGateway implements ServiceGateway {
     private static final Duration KEEP_VOLUMES_TIMEOUT = Duration.ofSeconds(5);
 
     private final DockerApi api;
+    private final DaemonInspector daemonInspector;
     /** Set permanently once the full task list was too large to read. From then on, ended tasks are omitted. */
     private volatile boolean taskHistoryTooLarge;
 
-    /**
-     * The {@code daemon.json} that Docker reads at its next start. Its location is known only for the default
-     * socket.
-     */
-    private final Optional<Path> settingsFile;
-
     public DockerServiceGateway(DockerConnection client) {
-        boolean isDefaultSocket = client.dockerHost().toString().matches("unix://(/var)?/run/docker\\.sock");
-        this.settingsFile = isDefaultSocket ? Optional.of(Path.of("/etc/docker/daemon.json")) : Optional.empty();
         this.api = new DockerApi(client, DockerApi.READ_TIMEOUT);
+        this.daemonInspector = new DaemonInspector(api);
     }
 
     @Override
@@ -167,7 +160,7 @@ public final class DockerServiceGateway implements ServiceGateway {
 
     @Override
     public ApiReply<DaemonInfo> inspectDaemon() {
-        return DaemonInspector.read(api, settingsFile);
+        return daemonInspector.read();
     }
 
     @Override

@@ -151,21 +151,26 @@ public final class DockerSwarmGateway implements SwarmGateway {
     }
 
     @Override
-    public long readLastLogIndex() {
-        return dataRoot.map(Path::of).map(raftLog::lastIndex).orElse(0L);
+    public Optional<Path> swarmDirectory() {
+        return dataRoot.flatMap(root -> HostFiles.ofThisHost().find(Path.of(root, "swarm")));
     }
 
     @Override
-    public boolean isKeyEncrypted() {
-        return dataRoot.filter(DockerSwarmGateway::hasEncryptedKey).isPresent();
+    public Optional<Long> readLastLogIndex() {
+        return swarmDirectory().flatMap(raftLog::lastIndex);
     }
 
-    private static boolean hasEncryptedKey(String dataRoot) {
+    @Override
+    public Optional<Boolean> isKeyEncrypted() {
+        return swarmDirectory().flatMap(DockerSwarmGateway::hasEncryptedKey);
+    }
+
+    private static Optional<Boolean> hasEncryptedKey(Path swarmDirectory) {
         // The pattern matches the headers of both PKCS #8 and legacy PEM encryption.
-        try (Stream<String> lines = Files.lines(Path.of(dataRoot, "swarm/certificates/swarm-node.key"))) {
-            return lines.anyMatch(line -> line.matches("(-----BEGIN |Proc-Type: 4,)ENCRYPTED.*"));
+        try (Stream<String> lines = Files.lines(swarmDirectory.resolve("certificates/swarm-node.key"))) {
+            return Optional.of(lines.anyMatch(line -> line.matches("(-----BEGIN |Proc-Type: 4,)ENCRYPTED.*")));
         } catch (IOException | UncheckedIOException e) {
-            return false;
+            return Optional.empty();
         }
     }
 

@@ -1,62 +1,112 @@
 package dev.holdfast.swarm.docker;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
 
 /**
- * Restarts Docker when the agent itself runs in a container. The restart command runs in a short-lived
- * privileged container that enters the host's mount namespace.
+ * Runs commands that concern the Docker daemon. An agent in a container lacks the host's programs and may lack the
+ * privileges, so it uses a short-lived privileged container that shares the host's PID namespace.
  */
 public final class HostCommand {
+    private static final int MAX_OUTPUT_BYTES = 1 << 20;
+
+    /** The exit status of a command, and the beginning of what it wrote to stdout and stderr. */
+    record Exit(int status, String output) {}
 
     private HostCommand() {}
 
     /**
-     * Runs the command on the host and returns its outcome. The restart may stop the agent before this method
-     * returns.
+     * Runs the restart command in the host's mount namespace, from a container. The restart may stop the agent before
+     * this method returns.
      */
     public static ApiReply<String> restartDocker(DockerConnection client, List<String> command, Duration timeout) {
         DockerApi api = new DockerApi(client, timeout);
-        return OwnContainer.inspect(client, timeout).flatMap(own -> run(api, own.image(), command));
+        List<String> onHost = new ArrayList<>(List.of("nsenter", "--target=1", "--mount", "--"));
+        onHost.addAll(command);
+        return createContainer(api, onHost, /* autoRemove= */ true)
+                .flatMap(path -> api.command("POST", path + "/start")
+                        .flatMap(_ -> describeRestart(awaitExit(api, path), String.join(" ", command))));
     }
 
-    private static ApiReply<String> run(DockerApi api, String image, List<String> command) {
-        ObjectNode container = DockerJson.JSON.createObjectNode().put("Image", image);
-        container
-                .putArray("Entrypoint")
-                .add("nsenter")
-                .add("--target=1")
-                .add("--mount")
-                .add("--");
-        command.forEach(container.putArray("Cmd")::add);
+    private static ApiReply<String> describeRestart(ApiReply<Integer> exit, String command) {
+        // The restart itself breaks the connection, so any failure other than a timeout means that the command ran.
+        if (exit instanceof ApiReply.Failed<Integer> failed && failed.fault() != ConnectionFault.NO_ANSWER) {
+            return new ApiReply.Ok<>(command + " has stopped Docker");
+        }
+        return exit.flatMap(status -> status == 0
+                ? new ApiReply.Ok<>(command + " succeeded")
+                : new ApiReply.Failed<>(ConnectionFault.COMMAND_FAILED, command + ": exit status " + status));
+    }
+
+    /** Runs the command as a child process. Fails if it cannot be started or times out. */
+    static ApiReply<Exit> run(List<String> command, Duration timeout) {
+        try {
+            Process process =
+                    new ProcessBuilder(command).redirectErrorStream(true).start();
+            CompletableFuture<Process> exit = process.onExit().orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS);
+            exit.exceptionally(_ -> process.destroyForcibly());
+            try (InputStream out = process.getInputStream()) {
+                String output = readOutput(out);
+                return new ApiReply.Ok<>(new Exit(exit.join().exitValue(), output));
+            }
+        } catch (IOException | CompletionException e) {
+            return new ApiReply.Failed<>(ConnectionFault.COMMAND_FAILED, e.toString());
+        }
+    }
+
+    /** Runs the command in a container from the agent's own image, and removes that container afterward. */
+    static ApiReply<Exit> runInPrivilegedContainer(DockerApi api, List<String> command) {
+        return createContainer(api, command, /* autoRemove= */ false).flatMap(path -> {
+            String logs = path + "/logs?stdout=true&stderr=true";
+            ApiReply<Exit> exit = api.command("POST", path + "/start")
+                    .flatMap(_ -> awaitExit(api, path))
+                    .flatMap(status -> api.client()
+                            .send(
+                                    "GET",
+                                    logs,
+                                    Optional.empty(),
+                                    api.timeout(),
+                                    log -> new Exit(status, readOutput(log))));
+            api.command("DELETE", path + "?force=true");
+            return exit;
+        });
+    }
+
+    /** Returns the new container's path in the API. */
+    private static ApiReply<String> createContainer(DockerApi api, List<String> command, boolean autoRemove) {
+        // With a terminal, Docker returns the log as plain text instead of in frames.
+        ObjectNode container = DockerJson.JSON.createObjectNode().put("Tty", true);
+        command.forEach(container.putArray("Entrypoint")::add);
         container
                 .putObject("HostConfig")
                 .put("Privileged", true)
                 .put("PidMode", "host")
                 .put("NetworkMode", "none")
-                .put("AutoRemove", true);
-        return api.post("/containers/create", container)
-                .map(created -> "/containers/" + created.path("Id").asText())
-                .flatMap(path -> api.command("POST", path + "/start").flatMap(_ -> awaitExit(api, path, command)));
+                .put("AutoRemove", autoRemove)
+                .putObject("LogConfig")
+                .put("Type", "json-file");
+        return OwnContainer.inspect(api.client(), api.timeout())
+                .flatMap(own -> api.post("/containers/create", container.put("Image", own.image())))
+                .map(created -> "/containers/" + created.path("Id").asText());
     }
 
-    private static ApiReply<String> awaitExit(DockerApi api, String path, List<String> command) {
-        ApiReply<JsonNode> exit = api.post(path + "/wait", DockerJson.JSON.createObjectNode());
-        // The restart itself breaks this connection, so any failure other than a timeout means that the command ran.
-        if (exit instanceof ApiReply.Failed<JsonNode> failed && failed.fault() != ConnectionFault.NO_ANSWER) {
-            return new ApiReply.Ok<>(command + " has stopped Docker");
-        }
-        return exit.map(response -> response.path("StatusCode").asInt())
-                .flatMap(status -> status == 0
-                        ? new ApiReply.Ok<>(command + " succeeded")
-                        : failure(command + " exited with status " + status));
+    private static ApiReply<Integer> awaitExit(DockerApi api, String path) {
+        return api.post(path + "/wait", DockerJson.JSON.createObjectNode())
+                .map(response -> response.path("StatusCode").asInt());
     }
 
-    private static ApiReply<String> failure(String text) {
-        return new ApiReply.Failed<>(ConnectionFault.NOT_RUNNING, text);
+    private static String readOutput(InputStream output) throws IOException {
+        return new String(output.readNBytes(MAX_OUTPUT_BYTES), StandardCharsets.UTF_8);
     }
 }

@@ -7,7 +7,10 @@ import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * Determines from the mount table whether a path on this host is on shared storage, such as NFS. It never
@@ -25,14 +28,16 @@ record MountTable(Map<String, String> types) {
     private static final Pattern SHARED_TYPES = Pattern.compile("nfs4?|cifs|smb3|autofs|ocfs2|gfs2|lustre|beegfs|gpfs"
             + "|(fuse\\.)?(glusterfs|ceph|ceph-fuse|mfs|moosefs|lizardfs|seaweedfs|juicefs|sshfs|s3fs|rclone|gcsfuse)");
 
-    private static final int MAX_SYMLINKS = 40;
-
     /**
      * Reads the mounts of this process and of process 1. The latter are the host's if the agent runs in a container
      * with {@code pid: host}.
      */
     static MountTable ofThisHost() {
         return parse(read("/proc/self/mounts") + read("/proc/1/mounts"));
+    }
+
+    static MountTable ofThisProcess() {
+        return parse(read("/proc/self/mounts"));
     }
 
     static String read(String file) {
@@ -58,17 +63,21 @@ record MountTable(Map<String, String> types) {
         return SHARED_TYPES.matcher(type).matches();
     }
 
+    /** Returns whether the path is on a mount other than the root file system. */
+    boolean isOnMount(Path path) {
+        return findMountType(path).isPresent();
+    }
+
     /** Returns whether the path is on a mount other than the root file system, and that mount is not a tmpfs. */
     boolean isOnVolume(Path path) {
-        for (Path directory = path.toAbsolutePath().normalize();
-                directory != null && directory.getNameCount() > 0;
-                directory = directory.getParent()) {
-            String type = types.get(directory.toString());
-            if (type != null) {
-                return !type.equals("tmpfs");
-            }
-        }
-        return false;
+        return findMountType(path).filter(type -> !type.equals("tmpfs")).isPresent();
+    }
+
+    private Optional<String> findMountType(Path path) {
+        return Stream.iterate(path.toAbsolutePath().normalize(), parent -> parent.getNameCount() > 0, Path::getParent)
+                .map(directory -> types.get(directory.toString()))
+                .filter(Objects::nonNull)
+                .findFirst();
     }
 
     /** Returns whether the path is on shared storage. A relative or unresolvable path counts as local. */
@@ -76,7 +85,7 @@ record MountTable(Map<String, String> types) {
         try {
             return path.startsWith("/")
                     && types.values().stream().anyMatch(MountTable::isSharedType)
-                    && isSharedType(typeOf(Path.of(path).normalize(), MAX_SYMLINKS));
+                    && isSharedType(typeOf(HostFiles.ofThisHost(), Path.of(path).normalize(), HostFiles.MAX_SYMLINKS));
         } catch (IOException | InvalidPathException _) {
             return false;
         }
@@ -86,16 +95,17 @@ record MountTable(Map<String, String> types) {
      * Returns the type of the file system that contains the path, following symbolic links. The root file system
      * yields an empty string, because even an NFS root belongs to one host.
      */
-    private String typeOf(Path path, int linksLeft) throws IOException {
+    private String typeOf(HostFiles files, Path path, int linksLeft) throws IOException {
         String type = "";
         Path prefix = Path.of("/");
         for (Path name : path) {
             prefix = prefix.resolve(name);
             type = types.getOrDefault(prefix.toString(), type);
             boolean mayBlock = isSharedType(type) || type.startsWith("fuse");
-            if (!mayBlock && linksLeft > 0 && Files.isSymbolicLink(prefix)) {
-                Path target = prefix.resolveSibling(Files.readSymbolicLink(prefix));
-                return typeOf(target.resolve(prefix.relativize(path)).normalize(), linksLeft - 1);
+            Optional<Path> target = mayBlock || linksLeft == 0 ? Optional.empty() : files.readLink(prefix);
+            if (target.isPresent()) {
+                return typeOf(
+                        files, target.get().resolve(prefix.relativize(path)).normalize(), linksLeft - 1);
             }
         }
         return type;

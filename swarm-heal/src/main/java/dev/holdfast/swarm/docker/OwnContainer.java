@@ -3,7 +3,6 @@ package dev.holdfast.swarm.docker;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import java.net.HttpURLConnection;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.regex.Matcher;
@@ -70,14 +69,6 @@ public record OwnContainer(
 
     /** Returns whether the path is on a volume or bind mount, so that its content outlasts the container. */
     public static boolean keeps(Path path) {
-        return MountTable.parse(MountTable.read("/proc/self/mounts")).isOnVolume(path);
-    }
-
-    /**
-     * Returns the path at which this process can read a file of the host. If the file is not mounted into the
-     * container, a privileged container can still reach it through the root directory of process 1.
-     */
-    static Path hostFile(Path path) {
-        return exists() && !Files.exists(path) ? Path.of("/proc/1/root", path.toString()) : path;
+        return MountTable.ofThisProcess().isOnVolume(path);
     }
 }

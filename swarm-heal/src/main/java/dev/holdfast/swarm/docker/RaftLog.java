@@ -4,6 +4,7 @@ import java.io.BufferedInputStream;
 import java.io.DataInputStream;
 import java.io.EOFException;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -11,6 +12,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -39,9 +41,9 @@ final class RaftLog {
 
     private @Nullable Scan scan;
 
-    /** Returns the index of the last entry, or 0 if no entry is readable. Raft indexes start at 1. */
-    synchronized long lastIndex(Path dataRoot) {
-        try (Stream<Path> files = Files.list(dataRoot.resolve("swarm/raft/wal-v3-encrypted"))) {
+    /** Returns the index of the last entry, or empty if no entry is readable. */
+    synchronized Optional<Long> lastIndex(Path swarmDirectory) {
+        try (Stream<Path> files = Files.list(swarmDirectory.resolve("raft/wal-v3-encrypted"))) {
             List<Path> newestFirst = files.filter(file -> file.toString().endsWith(".wal"))
                     .sorted(Comparator.reverseOrder())
                     .toList();
@@ -54,16 +56,17 @@ final class RaftLog {
                 }
                 // A newly started file has no entries yet, in which case the previous file has the last one.
                 if (scan.lastIndex() > 0) {
-                    return scan.lastIndex();
+                    return Optional.of(scan.lastIndex());
                 }
             }
-        } catch (IOException | BufferUnderflowException e) {
+        } catch (IOException | UncheckedIOException | BufferUnderflowException e) {
             // The log is missing, unreadable or in an unknown format.
-            return 0;
+            return Optional.empty();
         }
-        return 0;
+        return Optional.empty();
     }
 
+    /** Returns 0 if the file has no entries. Raft indexes start at 1. */
     private static long lastIndexIn(Path file) throws IOException {
         long lastIndex = 0;
         try (DataInputStream log =

@@ -121,7 +121,13 @@ public final class HealRequests {
 
     private Outcome evaluateAndHeal() {
         Plan plan = gatherEvidence(PROBE_ROUNDS).plan();
-        return plan instanceof Plan.Act ? submitAndAwait() : new Outcome(plan, Optional.empty());
+        if (!(plan instanceof Plan.Act)) {
+            return new Outcome(plan, Optional.empty());
+        }
+        Outcome outcome = submitAndAwait();
+        // The caller tells the operator whether a restart of Docker follows.
+        queries.run(new Query.InspectDaemon());
+        return outcome;
     }
 
     /**

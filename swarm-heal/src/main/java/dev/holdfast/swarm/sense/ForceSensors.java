@@ -41,7 +41,7 @@ record ForceSensors(HealEnvironment environment, World world) {
         return new LocalFacts(
                 environment.uptime().sinceBoot(),
                 docker.readLastLogIndex(),
-                docker.dataRoot().map(Path::of).map(this::freeBytes).orElse(Long.MAX_VALUE),
+                docker.swarmDirectory().map(this::freeBytes),
                 docker.isKeyEncrypted(),
                 findAddressChange(),
                 Manager.endpoints(world.membership().others())
@@ -50,12 +50,12 @@ record ForceSensors(HealEnvironment environment, World world) {
     }
 
     /**
-     * Returns the free space in Docker's data root, or 0 if it has no free inodes. Testing for inodes writes a file, so
+     * Returns the free space for the Swarm's state, or 0 if there are no free inodes. Testing for inodes writes a file, so
      * that is only done while there is no leader and a forced recovery may follow.
      */
-    private long freeBytes(Path dataRoot) {
+    private long freeBytes(Path directory) {
         boolean mayForce = world.docker().is(SwarmState.NO_LEADER);
-        return mayForce && DiskSpace.isOutOfInodes(dataRoot) ? 0 : DiskSpace.writableBytes(dataRoot);
+        return mayForce && DiskSpace.isOutOfInodes(directory) ? 0 : DiskSpace.writableBytes(directory);
     }
 
     /** Detects that this host has lost its Swarm address and got another, for example from DHCP. */

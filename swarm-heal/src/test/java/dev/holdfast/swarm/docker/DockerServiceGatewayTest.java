@@ -11,14 +11,11 @@ import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.docker.DockerJson.ServiceModel;
 import dev.holdfast.swarm.docker.DockerJson.TaskModel;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -47,31 +44,6 @@ class DockerServiceGatewayTest {
         assertThat(StandaloneContainers.startsWithDaemon(
                         DockerJson.JSON.readValue(container, InspectContainerResponse.class)))
                 .isEqualTo(starts);
-    }
-
-    @ParameterizedTest
-    @CsvSource(delimiter = '|', textBlock = """
-            # Docker | daemon.json             | pattern of the expected error (^$ for none)
-            26.1.5   | ''                      | ^$
-            20.10.24 | ''                      | not valid JSON
-            26.1.5   | {"live-restore": false} | ^$
-            26.1.5   | {"live-restore": true}  | live-restore
-            29.7.2   | {"firewall-backend": "nftables"} | nftables
-            29.7.2   | {"firewall-backend": "nftables", "iptables": false} | ^$
-            29.7.2   | {"firewall-backend": "nftables", "features": {"swarm-nftables": true}} | ^$
-            26.1.5   | {"debug": true,}        | not valid JSON
-            26.1.5   | {} {"debug": true}      | not valid JSON
-            20.10.24 | {} {"debug": true}      | ^$
-            """)
-    void detectsSettingsThatPreventDaemonStart(
-            String version, String settings, String errorPattern, @TempDir Path directory) throws Exception {
-        Path file = directory.resolve("daemon.json");
-        assertThat(DaemonInspector.findStartError(file, version))
-                .as("without a file")
-                .isEmpty();
-        assertThat(DaemonInspector.findStartError(Files.writeString(file, settings), version)
-                        .orElse(""))
-                .containsPattern(errorPattern);
     }
 
     /** Errors may contain secrets or forged advice. HINT abbreviates the command that shows the full error. */

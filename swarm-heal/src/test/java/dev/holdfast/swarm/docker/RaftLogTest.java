@@ -31,13 +31,13 @@ class RaftLogTest {
     private static final int TRUNCATED_TAIL = 3;
 
     @TempDir
-    private Path dataRoot;
+    private Path swarmDirectory;
 
     private Path walDirectory;
 
     @BeforeEach
     void createWalDirectory() throws IOException {
-        walDirectory = Files.createDirectories(dataRoot.resolve("swarm/raft/wal-v3-encrypted"));
+        walDirectory = Files.createDirectories(swarmDirectory.resolve("raft/wal-v3-encrypted"));
     }
 
     /** Writes the 8-byte length header, the record, and padding to a multiple of 8 bytes. */
@@ -85,20 +85,20 @@ class RaftLogTest {
     @Test
     void readsLastIndexFromNewestFileWithEntries() throws IOException {
         writeLog("0000000000000000-0000000000000000.wal", 100, PREALLOCATED_TAIL);
-        assertThat(new RaftLog().lastIndex(dataRoot)).isEqualTo(100);
+        assertThat(new RaftLog().lastIndex(swarmDirectory)).contains(100L);
         writeLog("0000000000000001-0000000000000065.wal", 300, TRUNCATED_TAIL);
-        assertThat(new RaftLog().lastIndex(dataRoot)).isEqualTo(300);
+        assertThat(new RaftLog().lastIndex(swarmDirectory)).contains(300L);
         // A new file begins without entries.
         writeLog("0000000000000002-000000000000012d.wal", 0, PREALLOCATED_TAIL);
-        assertThat(new RaftLog().lastIndex(dataRoot)).isEqualTo(300);
+        assertThat(new RaftLog().lastIndex(swarmDirectory)).contains(300L);
     }
 
     @Test
     void returnsZeroForMissingOrMalformedLog() throws IOException {
-        assertThat(new RaftLog().lastIndex(dataRoot)).isZero();
-        assertThat(new RaftLog().lastIndex(dataRoot.resolve("none"))).isZero();
+        assertThat(new RaftLog().lastIndex(swarmDirectory)).isEmpty();
+        assertThat(new RaftLog().lastIndex(swarmDirectory.resolve("none"))).isEmpty();
         byte[] entryRecordWithoutData = {4, 0, 0, 0, 0, 0, 0, 0, VARINT_1, 2, VARINT_2, 0};
         Files.write(walDirectory.resolve("0.wal"), entryRecordWithoutData);
-        assertThat(new RaftLog().lastIndex(dataRoot)).isZero();
+        assertThat(new RaftLog().lastIndex(swarmDirectory)).isEmpty();
     }
 }

@@ -125,7 +125,7 @@ public final class ReconcilerFixture implements HealListener, Threads {
         stubs.put("listGossipPeers", _ -> new ApiReply.Ok<>(Set.of()));
         stubs.put("readNodeSetup", _ -> new ApiReply.Ok<>(NodeSetup.DEFAULTS));
         stubs.put("startDataWatchdog", _ -> (HostGateway.Watchdog) watchdogPins::addAll);
-        stubs.put("readLastLogIndex", _ -> 0L);
+        stubs.put("readLastLogIndex", _ -> Optional.empty());
         restart().runSeconds(1);
     }
 

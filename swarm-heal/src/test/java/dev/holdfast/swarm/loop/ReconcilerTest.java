@@ -490,7 +490,8 @@ class ReconcilerTest {
     void journalsEndOfRecoveryOnceAndReportsMissingRestartCommand() {
         // The recovery would restart this daemon, but no restart command is configured.
         fixture.stubs.put(
-                "inspectDaemon", _ -> new ApiReply.Ok<>(new DaemonInfo(Optional.of("first"), Optional.empty())));
+                "inspectDaemon",
+                _ -> new ApiReply.Ok<>(new DaemonInfo(Optional.of("first"), List.of(), Optional.empty())));
 
         fixture.loseLeader().runSeconds(150).restart().runSeconds(10);
         assertThat(journalText()).containsOnlyOnce("quorum recovered").contains("cannot-restart");

@@ -96,7 +96,7 @@ public class FakeServiceGateway implements ServiceGateway {
 
     @Override
     public ApiReply<DaemonInfo> inspectDaemon() {
-        return new ApiReply.Ok<>(new DaemonInfo(Optional.empty(), Optional.empty()));
+        return new ApiReply.Ok<>(new DaemonInfo(Optional.empty(), List.of(), Optional.empty()));
     }
 
     @Override

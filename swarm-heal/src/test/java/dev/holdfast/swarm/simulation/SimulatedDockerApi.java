@@ -353,9 +353,9 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
     }
 
     @Override
-    public long readLastLogIndex() {
+    public Optional<Long> readLastLogIndex() {
         // An object's version in Docker is one less than the index of the Raft entry that wrote the object.
-        return docker.replica == null ? 0 : docker.replica.index() + 1;
+        return Optional.ofNullable(docker.replica).map(replica -> replica.index() + 1);
     }
 
     // ---- Services and containers
@@ -750,7 +750,7 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
 
     @Override
     public ApiReply<DaemonInfo> inspectDaemon() {
-        return callDaemon(() -> new DaemonInfo(Optional.of("run" + docker.startCount), Optional.empty()));
+        return callDaemon(() -> new DaemonInfo(Optional.of("run" + docker.startCount), List.of(), Optional.empty()));
     }
 
     @Override

@@ -86,9 +86,7 @@ public final class ControlCommands {
         commands.put(
                 "heal-preview",
                 _ -> HealNow.Preview.of(swarm.requireReconciler().healRequests().preview()));
-        commands.put(
-                "heal-now",
-                _ -> HealNow.Outcome.healAndWait(swarm.requireReconciler().healRequests()));
+        commands.put("heal-now", _ -> HealNow.Outcome.heal(swarm.requireReconciler()));
         commands.putAll(new PinHandler(swarm).handlers());
         commands.put("status", _ -> requireStatus(statusService.localReport()));
         commands.put(

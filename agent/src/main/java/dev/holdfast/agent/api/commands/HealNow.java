@@ -1,14 +1,19 @@
 package dev.holdfast.agent.api.commands;
 
+import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.force.ManagerProbes;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
+import dev.holdfast.swarm.core.reason.LabeledEnum;
+import dev.holdfast.swarm.core.recovery.Recovery;
 import dev.holdfast.swarm.core.world.ActionHistory;
 import dev.holdfast.swarm.core.world.World;
+import dev.holdfast.swarm.docker.OwnContainer;
 import dev.holdfast.swarm.loop.HealRequests;
+import dev.holdfast.swarm.loop.Reconciler;
 import java.util.List;
 import java.util.Optional;
 
@@ -65,26 +70,47 @@ public final class HealNow {
         }
     }
 
+    /** How far the recovery has got after a new cluster was forced. */
+    public enum Progress implements LabeledEnum {
+        /** The overlay networks are up again. */
+        COMPLETE,
+        /** Holdfast is about to restart Docker, which stops its container and every command that runs in it. */
+        RESTART_DUE,
+        /** Holdfast cannot restart Docker. */
+        RESTART_BLOCKED,
+        /** The overlay networks did not come up in time. */
+        NETWORK_DOWN
+    }
+
     /**
      * What the command did.
      *
      * @param result the result of the forced recovery; {@link Result#CANCELED} if Docker was never called
-     * @param networkWorks whether the forced recovery succeeded and the overlay networks came up again
-     * @param detail Docker's response, or the reason for the cancellation
+     * @param progress present if the result is a success
+     * @param host the name of this host in the Swarm
+     * @param detail Docker's response, or the reason for the cancellation or the blocked restart
      */
-    public record Outcome(Result result, boolean networkWorks, String detail) {
-        static Outcome healAndWait(HealRequests requests) {
-            HealRequests.Outcome outcome = requests.heal();
+    public record Outcome(Result result, Optional<Progress> progress, String host, String detail) {
+        static Outcome heal(Reconciler reconciler) {
+            HealRequests.Outcome outcome = reconciler.healRequests().heal();
+            World world = reconciler.world();
+            String host = world.self().map(SwarmNode::name).orElse("This host");
             // Without an entry in the action history, no forced recovery was started, and the plan says why.
-            if (outcome.entry().isEmpty()) {
-                return new Outcome(
-                        Result.CANCELED,
-                        /* networkWorks= */ false,
-                        outcome.plan().explanation());
+            Result result = outcome.entry().map(ActionHistory.Entry::result).orElse(Result.CANCELED);
+            String detail = outcome.entry().map(ActionHistory.Entry::message).orElseGet(outcome.plan()::explanation);
+            if (result != Result.SUCCESS) {
+                return new Outcome(result, Optional.empty(), host, detail);
             }
-            ActionHistory.Entry entry = outcome.entry().get();
-            boolean networkWorks = entry.result() == Result.SUCCESS && requests.awaitNetwork();
-            return new Outcome(entry.result(), networkWorks, entry.message());
+            Optional<String> obstacle = Recovery.findRestartObstacle(world);
+            Progress progress;
+            if (obstacle.isPresent()) {
+                progress = Progress.RESTART_BLOCKED;
+            } else if (OwnContainer.exists()) {
+                progress = Progress.RESTART_DUE;
+            } else {
+                progress = reconciler.healRequests().awaitNetwork() ? Progress.COMPLETE : Progress.NETWORK_DOWN;
+            }
+            return new Outcome(result, Optional.of(progress), host, obstacle.orElse(detail));
         }
     }
 }

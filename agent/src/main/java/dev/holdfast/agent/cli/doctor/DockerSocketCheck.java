@@ -3,11 +3,13 @@ package dev.holdfast.agent.cli.doctor;
 import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.config.TrackConfig;
 import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.DaemonInfo;
 import dev.holdfast.swarm.core.cluster.Excerpt;
 import dev.holdfast.swarm.core.cluster.OverlayNetwork;
 import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
+import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.docker.DockerConnection;
 import dev.holdfast.swarm.docker.DockerServiceGateway;
 import dev.holdfast.swarm.docker.DockerWriteCheck;
@@ -26,8 +28,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The {@link Doctor}'s check that Docker's socket exists, is accessible, and accepts connections and changes. It
- * also asks Docker for encrypted overlay networks, which need an additional firewall rule.
+ * The {@link Doctor}'s check that Docker's socket exists, is accessible, and accepts connections and changes, and
+ * that Docker would start again after a restart. It also asks Docker for encrypted overlay networks, which need an additional firewall rule.
  *
  * @param progress receives the name of the check as it starts
  */
@@ -78,17 +80,38 @@ record DockerSocketCheck(HoldfastConfig config, CheckResults results, Consumer<S
                     "No process is listening on " + socket + ".",
                     "systemctl start docker   # if it stops again, check journalctl -u docker and holdfast status")));
         } else {
-            results.addCheck(checkWrites(socket, policy));
+            DockerConnection docker = new DockerConnection(config.swarm().dockerHost());
+            DockerWriteCheck writes = new DockerWriteCheck(docker, WRITE_CHECK_TIMEOUT);
+            // Outside a Swarm, Holdfast neither changes anything in Docker nor restarts it.
+            boolean inSwarm = !writes.isOutsideSwarm();
+            results.addCheck(inSwarm ? checkWrites(writes, socket, policy) : List.of());
+            if (inSwarm) {
+                checkDockerWouldStart(docker);
+            }
+        }
+    }
+
+    private void checkDockerWouldStart(DockerConnection docker) {
+        ApiReply<DaemonInfo> reply = new DockerServiceGateway(docker).inspectDaemon();
+        if (!(reply instanceof ApiReply.Ok<DaemonInfo>(DaemonInfo daemon))) {
+            results.skip("Docker's configuration (" + reply.describe() + ")");
+        } else if (daemon.startErrors().isEmpty()) {
+            results.addCheck(List.of());
+        } else {
+            results.addCheck(List.of(new Finding(
+                    FindingCode.RECOVERY_BLOCKED,
+                    Reason.DOCKER_WOULD_NOT_START.label(),
+                    "Docker on " + config.node() + " would not start again",
+                    "Cause: " + String.join("; ", daemon.startErrors())
+                            + ". Holdfast could not complete a recovery, which restarts Docker.",
+                    "Correct Docker's configuration before you restart Docker or reboot the host.")));
         }
     }
 
     /** Reports a socket that accepts connections but rejects changes, as a read-only socket proxy does. */
-    private List<Finding> checkWrites(Path socket, RecoveryPolicy policy) {
-        DockerWriteCheck check =
-                new DockerWriteCheck(new DockerConnection(config.swarm().dockerHost()), WRITE_CHECK_TIMEOUT);
+    private List<Finding> checkWrites(DockerWriteCheck check, Path socket, RecoveryPolicy policy) {
         Map<DockerWriteCheck.Section, String> rejections = check.findRejections();
-        // Outside a Swarm, Holdfast changes nothing in Docker, so the rejections do no harm.
-        if (rejections.isEmpty() || check.isOutsideSwarm()) {
+        if (rejections.isEmpty()) {
             return List.of();
         }
         String sections =

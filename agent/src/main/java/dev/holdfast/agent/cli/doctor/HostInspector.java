@@ -4,6 +4,7 @@ import dev.holdfast.agent.runtime.DefaultPaths;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.keepalived.ConfigLoader;
 import dev.holdfast.keepalived.KeepalivedImporter;
+import dev.holdfast.swarm.docker.HostFiles;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -27,6 +28,8 @@ final class HostInspector {
     private static final Path PROC = Path.of("/proc");
     private static final Path NETWORKD = Path.of("/run/systemd/netif/links");
 
+    private final HostFiles hostFiles = HostFiles.ofThisHost();
+
     /** Receives a note about everything that cannot be inspected. */
     private final Consumer<String> onSkipped;
 
@@ -41,6 +44,10 @@ final class HostInspector {
         } catch (IOException e) {
             return Optional.empty();
         }
+    }
+
+    private Optional<String> readHostFile(Path file) {
+        return hostFiles.find(file).flatMap(HostInspector::readFile);
     }
 
     /** Returns whether the file has any of the permissions; false if they cannot be read. */
@@ -86,15 +93,15 @@ final class HostInspector {
 
     /** Reads systemd-networkd's files for an interface; empty if there are none in this network namespace. */
     Optional<NetworkdFiles> readNetworkdFiles(int ifindex) {
-        Path link = NETWORKD.resolve(String.valueOf(ifindex));
+        Optional<String> link = readHostFile(NETWORKD.resolve(String.valueOf(ifindex)));
         // The files describe the network namespace of systemd (PID 1), which may differ from this process's.
-        if (!Files.exists(link) || !isInOwnNetworkNamespace("1")) {
+        if (link.isEmpty() || !isInOwnNetworkNamespace("1")) {
             return Optional.empty();
         }
-        String state = readFile(link).orElse("");
+        String state = link.get();
         StringBuilder network = new StringBuilder();
         for (String file : listNetworkFiles(state)) {
-            network.append(readFile(Path.of(file)).orElse("")).append('\n');
+            network.append(readHostFile(Path.of(file)).orElse("")).append('\n');
         }
         return Optional.of(new NetworkdFiles(state, network.toString()));
     }
@@ -142,23 +149,24 @@ final class HostInspector {
         if (!enabled) {
             return List.of();
         }
-        String options = readFile(Path.of("/etc/default/keepalived"))
-                .or(() -> readFile(Path.of("/etc/sysconfig/keepalived")))
+        String options = readHostFile(Path.of("/etc/default/keepalived"))
+                .or(() -> readHostFile(Path.of("/etc/sysconfig/keepalived")))
                 .orElse("");
         // Drop comments and quotes, and separate the words with NUL as in /proc/PID/cmdline.
         Path file = parseKeepalivedConfigPath(options.replaceAll("#.*|[\\s\"']+", "\0"));
-        return Files.exists(file) ? loadKeepalivedInstances(Set.of(file)) : List.of();
+        return hostFiles.find(file).isPresent() ? loadKeepalivedInstances(Set.of(file)) : List.of();
     }
 
     private List<InstanceSpec> loadKeepalivedInstances(Set<Path> files) {
         List<InstanceSpec> specs = new ArrayList<>();
         for (Path file : files) {
             try {
-                specs.addAll(ConfigLoader.loadKeepalivedForCheck(file, KeepalivedImporter.defaultConfigId())
+                specs.addAll(ConfigLoader.loadKeepalivedForCheck(
+                                hostFiles.resolve(file), KeepalivedImporter.defaultConfigId())
                         .config()
                         .vrrp()
                         .specs());
-            } catch (ConfigException e) {
+            } catch (ConfigException | IOException e) {
                 onSkipped.accept("conflicts with keepalived (cannot load " + file + ")");
             }
         }

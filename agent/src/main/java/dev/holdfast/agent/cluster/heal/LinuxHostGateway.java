@@ -79,14 +79,12 @@ public final class LinuxHostGateway implements HostGateway {
             return HostCommand.restartDocker(new DockerConnection(dockerHost), command, COMMAND_TIMEOUT);
         }
         ScriptResult outcome = run(command, COMMAND_TIMEOUT);
+        String commandLine = String.join(" ", command);
         if (outcome.isSuccess()) {
-            return new ApiReply.Ok<>(command + " succeeded");
+            return new ApiReply.Ok<>(commandLine + " succeeded");
         }
-        LOG.warn("Swarm: {} failed: {}", command, outcome.describeWithStderr());
-        // NOT_RUNNING means that the command had no effect. After NO_ANSWER, Docker may have been restarted.
-        boolean neverStarted = outcome instanceof ScriptResult.NotStarted || outcome instanceof ScriptResult.Unsafe;
-        ConnectionFault fault = neverStarted ? ConnectionFault.NOT_RUNNING : ConnectionFault.NO_ANSWER;
-        return new ApiReply.Failed<>(fault, command + ": " + outcome.describe());
+        LOG.warn("Swarm: {} failed: {}", commandLine, outcome.describeWithStderr());
+        return new ApiReply.Failed<>(ConnectionFault.COMMAND_FAILED, commandLine + ": " + outcome.describe());
     }
 
     @Override

@@ -1,5 +1,6 @@
 package dev.holdfast.agent.failover.track;
 
+import dev.holdfast.swarm.docker.HostFiles;
 import dev.holdfast.swarm.docker.OwnContainer;
 import java.io.IOException;
 import java.io.InputStream;
@@ -11,6 +12,7 @@ import java.security.cert.Certificate;
 import java.security.cert.CertificateFactory;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
 import org.jspecify.annotations.Nullable;
@@ -30,19 +32,26 @@ public final class HostCertificates {
 
     private HostCertificates() {}
 
-    /** Returns whether this is a container that has only the image's bundle, because the host's is not mounted. */
+    /** Returns whether this is a container that has only the image's bundle, because it cannot see the host's. */
     public static boolean isMissingFromContainer() {
-        return OwnContainer.exists() && BUNDLES.stream().noneMatch(OwnContainer::keeps);
+        return OwnContainer.exists() && findHostBundles().isEmpty();
+    }
+
+    private static List<Path> findHostBundles() {
+        HostFiles files = HostFiles.ofThisHost();
+        return BUNDLES.stream().flatMap(bundle -> files.find(bundle).stream()).toList();
     }
 
     /** Returns trust managers for the host's bundle, which is read again only after it has changed. */
     public static synchronized TrustManager[] trustManagers() throws IOException, GeneralSecurityException {
-        // The sum of the modification times changes when either bundle does. A missing file counts as 0.
-        long version = BUNDLES.stream()
+        List<Path> bundles =
+                Stream.concat(findHostBundles().stream(), BUNDLES.stream()).toList();
+        // The sum of the modification times changes when any bundle does. A missing file counts as 0.
+        long version = bundles.stream()
                 .mapToLong(bundle -> bundle.toFile().lastModified())
                 .sum();
         if (cached == null || version != cachedVersion) {
-            cached = trustManagers(BUNDLES);
+            cached = trustManagers(bundles);
             cachedVersion = version;
         }
         return cached;

@@ -89,7 +89,8 @@ public record HealingForecast(
                         + " The recovery stops the service containers on " + host
                         + forecast.restartObstacle()
                                 .map(obstacle ->
-                                        ". You must then restart Docker on that host yourself: " + obstacle + ".")
+                                        ". Holdfast cannot complete it, because it cannot restart Docker there: "
+                                                + obstacle + ".")
                                 .orElse(" and restarts Docker there.");
             case WOULD_FORCE -> host + " could recover the quorum, but does not, because its policy is observe.";
             case REFUSE, NOTHING_TO_DO -> host + " does not recover the quorum: " + explanation;

@@ -54,7 +54,7 @@ class LinuxHostGatewayTest {
 
         assertThat(reply)
                 .isEqualTo(new ApiReply.Failed<>(
-                        ConnectionFault.NO_ANSWER, "[/bin/sh, -c, uname >&2; exit 3]: exit status 3"));
+                        ConnectionFault.COMMAND_FAILED, "/bin/sh -c uname >&2; exit 3: exit status 3"));
     }
 
     @Test

@@ -243,7 +243,7 @@ class PeerCodecTest {
                 Optional.of(name),
                 Optional.of(name),
                 new StateVersion(2, 34_567),
-                /* lastLogIndex= */ 0);
+                /* lastLogIndex= */ Optional.empty());
         Map<String, DataLocation> services = IntStream.range(0, Heartbeat.Containers.MAX_SERVICES)
                 .mapToObj("%025d"::formatted)
                 .collect(Collectors.toMap(id -> id, _ -> DataLocation.SHARED));

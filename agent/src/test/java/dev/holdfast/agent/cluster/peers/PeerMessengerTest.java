@@ -90,7 +90,7 @@ class PeerMessengerTest {
                         /* clusterId= */ Optional.empty(),
                         /* leaderId= */ Optional.empty(),
                         StateVersion.INITIAL,
-                        /* lastLogIndex= */ 0),
+                        /* lastLogIndex= */ Optional.empty()),
                 Heartbeat.Containers.EMPTY,
                 Heartbeat.Healing.INITIAL,
                 AddressReport.EMPTY);

@@ -79,7 +79,14 @@ class PeerProtocolCompatibilityTest {
         assertThat(wireTypes())
                 .filteredOn(type -> !type.isRecord() && !type.isEnum() && !type.isPrimitive())
                 .isSubsetOf(
-                        Boolean.class, Integer.class, String.class, Optional.class, List.class, Set.class, Map.class);
+                        Boolean.class,
+                        Integer.class,
+                        Long.class,
+                        String.class,
+                        Optional.class,
+                        List.class,
+                        Set.class,
+                        Map.class);
     }
 
     private static List<Class<?>> messageTypes() {

@@ -110,7 +110,7 @@ final class SampleMessages {
                 Optional.of("cluster-id"),
                 /* leaderId= */ Optional.of("node-2"),
                 new StateVersion(/* epoch= */ 2, /* index= */ 34_567),
-                /* lastLogIndex= */ 34_570);
+                /* lastLogIndex= */ Optional.of(34_570L));
         var containers = new Heartbeat.Containers(
                 Optional.of(Set.of("service-id")),
                 Optional.of(Map.of("service-id", DataLocation.SHARED)),

@@ -251,6 +251,35 @@ class IncidentNotificationsTest {
     }
 
     @Test
+    void doesNotAdviseARestartIfDockerWouldNotStartAgain() {
+        cluster.swarm().setStartErrors(List.of("/etc/docker/daemon.json is not valid JSON"));
+        loseQuorum();
+        runUntil(() -> hasEvent(Event.Kind.FORCED));
+        cluster.run(25);
+
+        assertThat(lastMessage().level()).isEqualTo(Event.Level.ERROR);
+        assertThat(lastMessage().text())
+                .contains(
+                        "Docker would not start again after a restart (/etc/docker/daemon.json is not valid JSON)",
+                        "Do not restart Docker before that.")
+                .doesNotContain("systemctl restart");
+
+        cluster.swarm().setStartErrors(List.of());
+        cluster.run(240);
+        assertThat(lastMessage().title()).isEqualTo("cube03 has recovered the Swarm");
+    }
+
+    @Test
+    void warnsOfUnreadableSwarmFilesButStillRecovers() {
+        cluster.swarm().makeSwarmFilesUnreadable();
+        cluster.run(600);
+        assertThat(lastMessage().toString()).contains("cannot read the Swarm's state in /var/lib/docker/swarm");
+
+        loseQuorum();
+        runUntil(() -> hasEvent(Event.Kind.FORCED));
+    }
+
+    @Test
     void reportsARecoveryWhoseStepKeepsFailing() {
         cluster.swarm().fail(Action.DRAIN, "Docker answered 403: Forbidden");
         loseQuorum();

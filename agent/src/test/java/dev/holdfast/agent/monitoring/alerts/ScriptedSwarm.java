@@ -66,6 +66,8 @@ public final class ScriptedSwarm {
     private boolean listsServices = true;
     private boolean listsStandaloneContainers = true;
     private final Map<Action, String> errors = new HashMap<>();
+    private boolean swarmFilesReadable = true;
+    private List<String> startErrors = List.of();
     private Optional<String> restartObstacle = Optional.empty();
 
     /** A host's Docker daemon, and its entry in the Swarm. */
@@ -390,6 +392,14 @@ public final class ScriptedSwarm {
         listsStandaloneContainers = on;
     }
 
+    void setStartErrors(List<String> errors) {
+        startErrors = errors;
+    }
+
+    void makeSwarmFilesUnreadable() {
+        swarmFilesReadable = false;
+    }
+
     void setRestartObstacle(Optional<String> obstacle) {
         restartObstacle = obstacle;
     }
@@ -468,7 +478,7 @@ public final class ScriptedSwarm {
                         now.nanos(),
                         Optional.empty(),
                         SwarmSnapshot.LocalState.OTHER),
-                Optional.empty(),
+                Optional.of("/var/lib/docker"),
                 /* liveRestore= */ false);
     }
 
@@ -514,7 +524,8 @@ public final class ScriptedSwarm {
                     case Query.ListStandaloneContainers _ when !listsStandaloneContainers -> null;
                     case Query.ListStandaloneContainers _ -> new ApiReply.Ok<>(List.of());
                     case Query.InspectDaemon _ ->
-                        new ApiReply.Ok<>(new DaemonInfo(Optional.of(self.startedAt.toString()), restartObstacle));
+                        new ApiReply.Ok<>(
+                                new DaemonInfo(Optional.of(self.startedAt.toString()), startErrors, restartObstacle));
                     case Query.InspectOverlay _ ->
                         new ApiReply.Ok<>(
                                 new Overlay(reached.map(node -> node.address).collect(Collectors.toSet()), Set.of()));
@@ -538,9 +549,9 @@ public final class ScriptedSwarm {
                     case Query.GetLocalFacts _ ->
                         new LocalFacts(
                                 now.since(self.startedAt),
-                                version,
-                                Long.MAX_VALUE,
-                                false,
+                                Optional.of(version).filter(_ -> swarmFilesReadable),
+                                Optional.empty(),
+                                Optional.of(false),
                                 self.addressChange,
                                 List.of());
                     case Query.ListLocalAddresses _ -> Set.of(InetAddress.ofLiteral(self.address));

@@ -13,5 +13,7 @@ public enum ConnectionFault implements LabeledEnum {
     /** The response is not from the Docker API: another server listens at the address, or the connection broke. */
     NOT_UNDERSTOOD,
     /** The response exceeds the agent's size limits, or takes too long to read. */
-    TOO_LARGE
+    TOO_LARGE,
+    /** A command that was run instead of a request, such as the one that restarts Docker, has failed. */
+    COMMAND_FAILED
 }

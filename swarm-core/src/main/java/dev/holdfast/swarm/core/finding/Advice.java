@@ -252,6 +252,8 @@ public final class Advice {
     /** Returns what to do about a repair, other than a forced recovery, that Holdfast refuses for the given reason. */
     public static String forBlockedRepair(Reason reason) {
         return switch (reason) {
+            case DOCKER_WOULD_NOT_START ->
+                "Correct Docker's configuration, and Holdfast then restarts Docker by itself. Do not restart Docker before that.";
             case CANNOT_RESTART, RESULT_UNKNOWN ->
                 "Pin your stateful services, and then run sudo systemctl restart docker, which stops all containers on the host.";
             case WOULD_LOSE_QUORUM, NO_LEADER, NO_PEER_SEES_LEADER ->

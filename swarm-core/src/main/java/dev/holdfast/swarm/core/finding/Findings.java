@@ -3,6 +3,7 @@ package dev.holdfast.swarm.core.finding;
 import dev.holdfast.swarm.core.cluster.OwnNode;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmService;
+import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.gate.Round;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
@@ -51,7 +52,7 @@ public final class Findings {
             }
         }
         findings.replaceAll(finding -> withPossibleCauses(finding, world));
-        Optional<Finding> stoppedRecovery = round.recovery().flatMap(recovery -> checkRecovery(recovery, host));
+        Optional<Finding> stoppedRecovery = round.recovery().flatMap(recovery -> checkRecovery(recovery, world, host));
         stoppedRecovery.ifPresent(findings::add);
         round.plans().forEach((rule, plan) -> {
             // The finding about a recovery that has come to a halt already explains why its rule refuses.
@@ -74,7 +75,7 @@ public final class Findings {
     }
 
     /** Reports a forced recovery that has failed, or that cannot continue without the operator. */
-    private static Optional<Finding> checkRecovery(RecoveryProgress recovery, String host) {
+    private static Optional<Finding> checkRecovery(RecoveryProgress recovery, World world, String host) {
         if (recovery.state() == RecoveryProgress.State.FAILED) {
             return recovery.detail()
                     .map(error -> new Finding(
@@ -87,18 +88,26 @@ public final class Findings {
         }
         return recovery.detail()
                 .filter(_ -> recovery.isIncomplete())
-                .map(obstacle -> incompleteRecovery(obstacle, host));
+                .map(obstacle -> incompleteRecovery(obstacle, world, host));
     }
 
-    private static Finding incompleteRecovery(String obstacle, String host) {
+    private static Finding incompleteRecovery(String obstacle, World world, String host) {
+        String impact = "Overlay networks may not work until Docker is restarted.";
+        String remedy =
+                "Remove the cause so that Holdfast can continue, or run sudo systemctl restart docker on " + host + ".";
+        if (world.docker().is(SwarmState.DOCKER_DOWN)) {
+            impact = "Docker is down, so " + host + " cannot run any containers.";
+            remedy = "On " + host
+                    + ", correct the error that sudo journalctl -u docker shows, and run sudo systemctl start docker. Holdfast then continues the recovery.";
+        } else if (Recovery.checkDockerWouldStart(world).isPresent()) {
+            remedy = Advice.forBlockedRepair(Reason.DOCKER_WOULD_NOT_START);
+        }
         return new Finding(
                 FindingCode.RECOVERY_INCOMPLETE,
                 host,
                 "Quorum recovery on " + host + " needs manual intervention",
-                "Holdfast forced a new cluster, but cannot complete the recovery: " + obstacle
-                        + ". Overlay networks may not work until Docker is restarted.",
-                "Remove the cause so that Holdfast can continue, or run sudo systemctl restart docker on " + host
-                        + ".");
+                "Holdfast forced a new cluster, but cannot complete the recovery: " + obstacle + ". " + impact,
+                remedy);
     }
 
     /** Adds the managers or services whose failure would explain the finding, for use by {@link RootCauses}. */

@@ -9,6 +9,8 @@ import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.recovery.Recovery;
+import dev.holdfast.swarm.core.time.Timed;
+import dev.holdfast.swarm.core.world.DockerState;
 import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.StorageStatus;
 import dev.holdfast.swarm.core.world.World;
@@ -70,7 +72,30 @@ public final class ForceFindings {
                         Advice.remedy(blocker.reason()).stream().toList()));
             }
         }
+        if (mayHaveToRecover) {
+            checkSwarmFiles(world, host).ifPresent(findings::add);
+        }
         return findings;
+    }
+
+    /** Warns that a forced recovery would go ahead without the checks that depend on Docker's files. */
+    private static Optional<Finding> checkSwarmFiles(World world, String host) {
+        Timed<DockerState.PollResult> poll = world.docker().lastPoll().orElseThrow();
+        return world.queryResults()
+                .get(new Query.GetLocalFacts())
+                // Earlier facts may date from before this node became a manager, when it had no Raft log.
+                .filter(facts -> !facts.requestedAt().isBefore(poll.unchangedSince()))
+                .filter(facts -> facts.value().lastIndex().isEmpty()
+                        || facts.value().keyEncrypted().isEmpty())
+                .flatMap(_ -> poll.value().dataFolder())
+                .map(dataRoot -> dataRoot + "/swarm")
+                .map(directory -> new Finding(
+                        FindingCode.RECOVERY_BLOCKED,
+                        "swarm-files-unreadable",
+                        "Holdfast on " + host + " cannot read the Swarm's state in " + directory,
+                        "A recovery would still go ahead, but could not tell whether that state is outdated or locked.",
+                        "Give the agent read access to the directory. For a container, add -v " + directory + ":"
+                                + directory + ":ro"));
     }
 
     /**
@@ -132,6 +157,7 @@ public final class ForceFindings {
                 "Docker on " + host + " needs a restart once the other managers are back",
                 "This is not urgent, but until Docker restarts, a disk error could make it force a new cluster again.",
                 List.of(
+                        "sudo holdfast doctor   # on " + host + "; continue only if Docker would start again",
                         "sudo holdfast handover   # on " + host + ", if it owns the VIP",
                         "sudo systemctl restart docker   # stops all containers on " + host
                                 + ", so pin stateful services first",

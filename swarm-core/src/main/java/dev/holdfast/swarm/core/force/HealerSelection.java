@@ -39,10 +39,11 @@ public final class HealerSelection {
     /**
      * Orders agents from the oldest Raft state to the newest. An agent does not see the changes that follow its last
      * poll, so two hosts with equal versions can still have different states. The length of the Raft log breaks such a
-     * tie, because a host that lacks entries might never agree to force a new cluster.
+     * tie, because a host that lacks entries might never agree to force a new cluster. A log of unknown length
+     * loses the tie.
      */
     static final Comparator<Heartbeat> BY_RAFT_STATE = Comparator.comparing(Heartbeat::stateVersion)
-            .thenComparingLong(report -> report.swarm().lastLogIndex())
+            .thenComparingLong(report -> report.swarm().lastLogIndex().orElse(Long.MIN_VALUE))
             .thenComparing(Heartbeat::agent);
 
     private HealerSelection() {}

@@ -21,10 +21,11 @@ final class NotAutolocked implements ForceCondition {
     @Override
     public Optional<Plan> findObjection(World world) {
         // Docker reports the setting only while there is a leader. An agent that has never seen a leader checks
-        // whether the node's key is encrypted instead.
+        // whether the node's key is encrypted instead. If that is unknown too, the recovery may go ahead.
         boolean autolocked = world.cluster()
                 .map(ClusterFacts::autolock)
-                .orElseGet(() -> LocalFacts.of(world).keyEncrypted());
+                .or(() -> LocalFacts.of(world).keyEncrypted())
+                .orElse(false);
         return autolocked ? Optional.of(new Plan.Refuse(Reason.AUTOLOCK)) : Optional.empty();
     }
 }

@@ -131,8 +131,10 @@ final class RaftStateIsNewest implements OverridableCondition {
         boolean wasLeader = world.nodeId().filter(world.docker()::wasLastLeader).isPresent();
         // The comparison is strict, because SwarmKit stamps a change with the index of the Raft entry that precedes it
         // (see MemoryStore.update).
-        boolean localLogHasChange =
-                LocalFacts.of(world).lastIndex() > other.stateVersion().index();
+        boolean localLogHasChange = LocalFacts.of(world)
+                .lastIndex()
+                .filter(index -> index > other.stateVersion().index())
+                .isPresent();
         return lostLeaderTogether || (!wasLeader && localLogHasChange);
     }
 

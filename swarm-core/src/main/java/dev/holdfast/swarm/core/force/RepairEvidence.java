@@ -66,7 +66,7 @@ record RepairEvidence(
         }
         return !poll.liveRestore()
                 && local.addressChange().isEmpty()
-                && local.freeBytes() >= RAFT_FILE_BYTES
+                && !isDiskFull(local)
                 && world.persistentState().raftState().countMissingEntries(local.lastIndex()) == 0
                 && !hasLastForceFailed(world);
     }
@@ -77,13 +77,13 @@ record RepairEvidence(
         RaftState raftState = world.persistentState().raftState();
         long missingRaftEntries =
                 world.docker().is(SwarmState.NO_LEADER) ? raftState.countMissingEntries(local.lastIndex()) : 0;
-        boolean hasRaftLog = local.lastIndex() > 0;
+        boolean hasRaftLog = local.lastIndex().isPresent();
         // A node counts as stuck once its state has not changed for a while. An inactive node counts at once if it
         // still has Raft data, and never otherwise, because it has then left the Swarm on purpose.
         boolean seemsStuck =
                 world.docker().is(SwarmState.INACTIVE) ? hasRaftLog : poll.wasUnchangedFor(FORCE_SETTLE_TIME);
         boolean forceFailed = hasLastForceFailed(world) && seemsStuck;
-        boolean diskFull = local.freeBytes() < RAFT_FILE_BYTES;
+        boolean diskFull = isDiskFull(local);
         return new RepairEvidence(
                 world.ownManager(),
                 world.otherManagers(),
@@ -97,6 +97,10 @@ record RepairEvidence(
                 diskFull,
                 poll.value().liveRestore(),
                 world.persistentState().dataFolder());
+    }
+
+    private static boolean isDiskFull(LocalFacts local) {
+        return local.freeBytes().filter(free -> free < RAFT_FILE_BYTES).isPresent();
     }
 
     /**

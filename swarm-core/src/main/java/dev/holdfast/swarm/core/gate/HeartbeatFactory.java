@@ -52,10 +52,10 @@ public final class HeartbeatFactory {
                 .filter(_ -> fresh.isPresent())
                 .map(poll -> poll.receivedAt().since(poll.unchangedSince()).toMillis())
                 .orElse(0L);
-        // Peers need the log index only to choose the manager that performs the recovery, so it is 0 in any other
-        // state.
-        long lastLogIndex =
-                world.docker().is(SwarmState.NO_LEADER) ? LocalFacts.of(world).lastIndex() : 0;
+        // Peers need the log index only to choose the manager that performs the recovery, so it is omitted in any
+        // other state.
+        Optional<Long> lastLogIndex =
+                world.docker().is(SwarmState.NO_LEADER) ? LocalFacts.of(world).lastIndex() : Optional.empty();
         return new Heartbeat.SwarmStatus(
                 fresh.map(SwarmSnapshot::state),
                 stateMillis,

@@ -39,7 +39,7 @@ public record Heartbeat(
      * @param clusterId the ID of the node's cluster; empty until Docker has reported it
      * @param leaderId the node ID of the leader, if the node sees one
      * @param stateVersion the version of the node's Raft state
-     * @param lastLogIndex the last index in the Raft log on disk; 0 unless the leader is lost and the log is readable
+     * @param lastLogIndex the last index in the Raft log on disk; empty unless the leader is lost and the log is readable
      */
     public record SwarmStatus(
             Optional<SwarmState> state,
@@ -49,7 +49,7 @@ public record Heartbeat(
             Optional<String> clusterId,
             Optional<String> leaderId,
             StateVersion stateVersion,
-            long lastLogIndex) {
+            Optional<Long> lastLogIndex) {
         /** The status before the first poll of Docker. */
         public static final SwarmStatus INITIAL = new SwarmStatus(
                 /* state= */ Optional.empty(),
@@ -59,7 +59,7 @@ public record Heartbeat(
                 /* clusterId= */ Optional.empty(),
                 /* leaderId= */ Optional.empty(),
                 StateVersion.INITIAL,
-                /* lastLogIndex= */ 0);
+                /* lastLogIndex= */ Optional.empty());
     }
 
     /**

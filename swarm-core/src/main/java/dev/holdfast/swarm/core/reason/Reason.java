@@ -156,6 +156,7 @@ public enum Reason implements LabeledEnum {
     CONNECTION_STALLED("a manager is reachable again, but Docker is still waiting on a stalled connection to it"),
     STALE_VXLAN("Docker has leaked a VXLAN interface, which keeps the host's tasks from joining that overlay network"),
 
+    DOCKER_WOULD_NOT_START("Docker would not start again after a restart"),
     CANNOT_RESTART("Docker needs a restart that Holdfast cannot perform; run sudo systemctl restart docker"),
     RESULT_UNKNOWN(
             "the agent stopped during a recovery and cannot tell whether Docker still needs a restart; to be safe, run sudo systemctl restart docker"),

@@ -8,6 +8,7 @@ import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.RequiredPolicy;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.time.Timestamp;
+import dev.holdfast.swarm.core.world.OperatorRequest;
 import dev.holdfast.swarm.core.world.PollRequest;
 import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.Rule;
@@ -62,6 +63,13 @@ public final class RecoverRule implements Rule {
     private static Plan planRestart(Recovery recovery, World world) {
         if (recovery.isRestartUnderWay()) {
             return new Plan.Wait(Reason.RECOVERING, "waiting for Docker to restart", world.now());
+        }
+        // The restart would end a "holdfast heal now" that runs in the agent's container, so the command exits first.
+        Timestamp commandExit = recovery.forceEntry().endedAt().plus(Timing.COMMAND_EXIT);
+        if (recovery.forceEntry().act().reason() == Reason.OPERATOR_REQUEST
+                && (world.now().isBefore(commandExit)
+                        || world.transientState().operatorRequest() == OperatorRequest.HEAL)) {
+            return new Plan.Wait(Reason.RECOVERING, "waiting for holdfast heal now to report the result", commandExit);
         }
         Timestamp stopDeadline = recovery.lastProgress().plus(Timing.TASK_STOP);
         boolean tasksAreStopping = recovery.isDrained() && (!world.containers().isEmpty() || wouldLosePorts(world));

@@ -438,11 +438,24 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
 
     /** Returns a refusal if the daemon cannot be restarted or would not work afterwards. */
     static Optional<Plan> checkRestartable(World world) {
-        return findRestartObstacle(world).map(text -> new Plan.Refuse(Reason.CANNOT_RESTART, text));
+        return checkDockerWouldStart(world)
+                .or(() -> findReasonForManualRestart(world).map(text -> new Plan.Refuse(Reason.CANNOT_RESTART, text)));
     }
 
-    /** Returns why a restart of Docker would be left to the operator. */
+    /** Returns a refusal if the daemon would not start again, in which case the operator must not restart it either. */
+    public static Optional<Plan> checkDockerWouldStart(World world) {
+        return world.successfulResult(new Query.InspectDaemon())
+                .map(DaemonInfo::startErrors)
+                .filter(errors -> !errors.isEmpty())
+                .map(errors -> new Plan.Refuse(Reason.DOCKER_WOULD_NOT_START, String.join("; ", errors)));
+    }
+
+    /** Returns why Holdfast would not restart Docker. */
     public static Optional<String> findRestartObstacle(World world) {
+        return checkDockerWouldStart(world).map(Plan::explanation).or(() -> findReasonForManualRestart(world));
+    }
+
+    private static Optional<String> findReasonForManualRestart(World world) {
         Optional<String> obstacle =
                 world.successfulResult(new Query.InspectDaemon()).flatMap(DaemonInfo::restartObstacle);
         if (world.config().heal().restartCommand().isEmpty()) {

@@ -71,6 +71,9 @@ final class Timing {
     /** How long a journal entry is accepted as the explanation for a stopped task. */
     static final Duration RETENTION = Duration.ofDays(30);
 
+    /** Time for {@code holdfast heal now} to learn the result of its forced recovery, print it and exit. */
+    static final Duration COMMAND_EXIT = Duration.ofSeconds(5);
+
     static final Duration POLL_URGENT = Duration.ofMillis(500);
     static final Duration POLL_FAST = Duration.ofSeconds(1);
     static final Duration POLL_NORMAL = Duration.ofSeconds(3);

@@ -155,7 +155,7 @@ public record DryRun(World realWorld, HypotheticalLoss loss, World world) {
                 actual.swarm().clusterId(),
                 /* leaderId= */ Optional.empty(),
                 seesLeader ? realWorld.persistentState().raftState().version() : actual.stateVersion(),
-                /* lastLogIndex= */ 0);
+                /* lastLogIndex= */ Optional.empty());
         Heartbeat.Containers containers = new Heartbeat.Containers(
                 Optional.of(runningServices),
                 actual.containers().dataLocations(),

@@ -7,10 +7,11 @@ import java.util.Optional;
 
 /**
  * Facts about the local Swarm node that are read from the disk and the kernel, and so are available without the
- * Docker API. They help to decide whether this host can safely force a new cluster.
+ * Docker API. They help to decide whether this host can safely force a new cluster. A fact from
+ * Docker's files is empty if they are unreadable, which causes a warning but does not block a recovery.
  *
  * @param uptime the time since the host booted
- * @param lastIndex the last index in the Raft log on disk; 0 if no entry could be read
+ * @param lastIndex the last index in the Raft log on disk
  * @param freeBytes the free space on Docker's disk
  * @param keyEncrypted whether the node's TLS key is encrypted, as it is in a Swarm with autolock
  * @param addressChange present if this host no longer has the address under which the Swarm knows it
@@ -18,16 +19,16 @@ import java.util.Optional;
  */
 public record LocalFacts(
         Duration uptime,
-        long lastIndex,
-        long freeBytes,
-        boolean keyEncrypted,
+        Optional<Long> lastIndex,
+        Optional<Long> freeBytes,
+        Optional<Boolean> keyEncrypted,
         Optional<AddressChange> addressChange,
         List<ProbeHistory.Route> detours) {
     private static final LocalFacts UNKNOWN = new LocalFacts(
             /* uptime= */ Duration.ZERO,
-            /* lastIndex= */ 0,
-            /* freeBytes= */ Long.MAX_VALUE,
-            /* keyEncrypted= */ false,
+            /* lastIndex= */ Optional.empty(),
+            /* freeBytes= */ Optional.empty(),
+            /* keyEncrypted= */ Optional.empty(),
             /* addressChange= */ Optional.empty(),
             /* detours= */ List.of());
 
@@ -39,7 +40,7 @@ public record LocalFacts(
         }
     }
 
-    /** Returns the latest facts, or defaults that indicate no fault if none have been read yet. */
+    /** Returns the latest facts, which are unknown until they have been read. */
     public static LocalFacts of(World world) {
         return world.result(new Query.GetLocalFacts()).orElse(UNKNOWN);
     }

@@ -23,11 +23,13 @@ import java.util.Optional;
  * @param nodeId the node that has the state, or had it last
  * @param clusterId the cluster that the state belongs to; empty, like the node id, until Docker has reported it
  * @param version the epoch, and the Raft index as Docker's API shows it
- * @param lastLogIndex the last index in the Raft log on disk when this node last had a leader; 0 until the log is first
+ * @param lastLogIndex the last index in the Raft log on disk when this node last had a leader; empty until the log is first
  *     read
  */
-public record RaftState(Optional<String> nodeId, Optional<String> clusterId, StateVersion version, long lastLogIndex) {
-    static final RaftState INITIAL = new RaftState(Optional.empty(), Optional.empty(), StateVersion.INITIAL, 0);
+public record RaftState(
+        Optional<String> nodeId, Optional<String> clusterId, StateVersion version, Optional<Long> lastLogIndex) {
+    static final RaftState INITIAL =
+            new RaftState(Optional.empty(), Optional.empty(), StateVersion.INITIAL, Optional.empty());
 
     /**
      * How long Docker must report "not in a Swarm" before the state is forgotten. A stopping daemon briefly reports
@@ -42,11 +44,12 @@ public record RaftState(Optional<String> nodeId, Optional<String> clusterId, Sta
      * Returns how many entries that this agent has already observed are missing from a Raft log that ends at
      * {@code lastIndex}. A positive result means that the log was restored from a backup.
      */
-    public long countMissingEntries(long lastIndex) {
+    public long countMissingEntries(Optional<Long> lastIndex) {
         // The log index is preferred, because the version's index advances only when a node changes.
-        long missing = (lastLogIndex > 0 ? lastLogIndex : version.index()) - lastIndex;
-        boolean logReadable = lastIndex > 0;
-        return logReadable && missing > MAX_ENTRIES_IN_FLIGHT ? missing : 0;
+        return lastIndex
+                .map(index -> lastLogIndex.orElse(version.index()) - index)
+                .filter(missing -> missing > MAX_ENTRIES_IN_FLIGHT)
+                .orElse(0L);
     }
 
     /**
@@ -94,7 +97,7 @@ public record RaftState(Optional<String> nodeId, Optional<String> clusterId, Sta
                 snapshot.nodeId(),
                 cluster,
                 new StateVersion(epoch, Math.max(rememberedIndex, snapshot.raftIndex())),
-                indexOnDisk.orElse(previous.lastLogIndex));
+                indexOnDisk.or(previous::lastLogIndex));
     }
 
     /** Returns the last index of the Raft log, if it was read between two polls that both showed a leader. */
@@ -103,8 +106,7 @@ public record RaftState(Optional<String> nodeId, Optional<String> clusterId, Sta
         return world.queryResults()
                 .get(new Query.GetLocalFacts())
                 .filter(facts -> !facts.requestedAt().isBefore(hasLeaderSince))
-                .map(facts -> facts.value().lastIndex())
-                .filter(index -> index > 0);
+                .flatMap(facts -> facts.value().lastIndex());
     }
 
     /**
@@ -146,6 +148,6 @@ public record RaftState(Optional<String> nodeId, Optional<String> clusterId, Sta
     }
 
     private static RaftState withoutData(Optional<String> nodeId, Optional<String> clusterId) {
-        return new RaftState(nodeId, clusterId, StateVersion.INITIAL, /* lastLogIndex= */ 0);
+        return new RaftState(nodeId, clusterId, StateVersion.INITIAL, /* lastLogIndex= */ Optional.empty());
     }
 }

@@ -264,7 +264,7 @@ final class DataFixture {
                         /* clusterId= */ Optional.empty(),
                         /* leaderId= */ Optional.empty(),
                         StateVersion.INITIAL,
-                        /* lastLogIndex= */ 0),
+                        /* lastLogIndex= */ Optional.empty()),
                 containers,
                 Heartbeat.Healing.INITIAL,
                 AddressReport.EMPTY));

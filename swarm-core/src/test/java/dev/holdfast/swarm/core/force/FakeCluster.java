@@ -335,7 +335,13 @@ final class FakeCluster {
                         .toList();
             }
             Duration currentUptime = uptime.plus(world().now().since(agentStartedAt));
-            return new LocalFacts(currentUptime, indexOnDisk, freeBytes, keyEncrypted, addressChange, detours);
+            return new LocalFacts(
+                    currentUptime,
+                    Optional.of(indexOnDisk).filter(index -> index > 0),
+                    Optional.of(freeBytes),
+                    Optional.of(keyEncrypted),
+                    addressChange,
+                    detours);
         }
 
         private ProbeHistory.ProbeResult probe(Endpoint endpoint) {

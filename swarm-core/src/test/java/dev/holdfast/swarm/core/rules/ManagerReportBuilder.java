@@ -22,7 +22,7 @@ final class ManagerReportBuilder {
     private String agent;
     private Optional<String> leaderId = Optional.empty();
     private long epoch;
-    private long lastLogIndex;
+    private Optional<Long> lastLogIndex = Optional.empty();
     private ForceReport forces = ForceReport.EMPTY;
     private Set<String> clearedForRestart = Set.of();
 
@@ -48,7 +48,7 @@ final class ManagerReportBuilder {
     }
 
     ManagerReportBuilder lastLogIndex(long lastLogIndex) {
-        this.lastLogIndex = lastLogIndex;
+        this.lastLogIndex = Optional.of(lastLogIndex);
         return this;
     }
 

@@ -102,6 +102,9 @@ final class RecoveryFixture {
     private final List<SwarmNode> nodes = new ArrayList<>();
     /** The result that the journal records for each executed action. */
     Result actionResult = Result.SUCCESS;
+
+    /** The reason that is recorded for a forced recovery. */
+    Reason forceReason = Reason.QUORUM_LOST;
     /** Whether an action that does not fail changes the fake daemon. */
     boolean actionsTakeEffect = true;
 
@@ -242,7 +245,7 @@ final class RecoveryFixture {
                 stoppedTasks,
                 /* pins= */ List.of(),
                 /* hasUnnamedVolumes= */ false);
-        Plan.Act act = new Plan.Act(force, Reason.QUORUM_LOST, RequiredPolicy.GUARDED);
+        Plan.Act act = new Plan.Act(force, forceReason, RequiredPolicy.GUARDED);
         ActionHistory.Entry entry =
                 ActionHistory.Entry.begin(FORCE_ENTRY_ID, act, builder.world().now());
         builder.stopReports("a2").stopReports("a3").advanceClock(duration);
@@ -356,7 +359,8 @@ final class RecoveryFixture {
         loadBalancerCreated = now();
         builder.stub(
                 new Query.InspectDaemon(),
-                new ApiReply.Ok<>(new DaemonInfo(Optional.of("since " + loadBalancerCreated), Optional.empty())));
+                new ApiReply.Ok<>(
+                        new DaemonInfo(Optional.of("since " + loadBalancerCreated), List.of(), Optional.empty())));
         return this;
     }
 

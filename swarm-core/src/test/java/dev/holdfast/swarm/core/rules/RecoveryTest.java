@@ -28,6 +28,7 @@ import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
+import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.recovery.NodeHolds;
 import dev.holdfast.swarm.core.recovery.Recovery;
 import dev.holdfast.swarm.core.world.Query;
@@ -240,11 +241,18 @@ class RecoveryTest {
     @Test
     void neverRestartsADaemonThatWouldNotStartAgain() {
         host.force();
-        DaemonInfo misconfigured =
-                new DaemonInfo(/* runId= */ Optional.of("first"), /* restartObstacle= */ Optional.of("invalid"));
+        DaemonInfo misconfigured = new DaemonInfo(
+                /* runId= */ Optional.of("first"), List.of("invalid"), /* restartObstacle= */ Optional.empty());
         host.builder.stub(new Query.InspectDaemon(), new ApiReply.Ok<>(misconfigured));
         assertThat(host.runSeconds(60).actionLog()).isEqualTo("drain host2, host3");
-        assertThat(host.plan(Rules.RECOVER)).isEqualTo("refuse cannot-restart");
+        assertThat(host.plan(Rules.RECOVER)).isEqualTo("refuse docker-would-not-start");
+    }
+
+    @Test
+    void letsHealNowExitBeforeTheRestart() {
+        host.forceReason = Reason.OPERATOR_REQUEST;
+        assertThat(host.force().runSeconds(4).count(Action.RESTART_DOCKER)).isZero();
+        assertThat(host.runSeconds(3).count(Action.RESTART_DOCKER)).isOne();
     }
 
     @Test
