@@ -1,5 +1,6 @@
 package dev.holdfast.agent;
 
+import dev.holdfast.agent.failover.vrrp.VrrpEngineApi;
 import dev.holdfast.agent.runtime.ConfigSupplier;
 import dev.holdfast.agent.runtime.StartupException;
 import dev.holdfast.agent.runtime.jvm.AotCache;
@@ -54,9 +55,12 @@ final class AgentSignalLoop {
                 .ifPresent(LOG::warn);
         SystemdNotifier systemd =
                 SystemdNotifier.of(System.getenv(), ProcessHandle.current().pid());
+        // The watchdog checks only the VRRP event loop, so that a failure of self-healing cannot get the agent killed.
+        VrrpEngineApi engine = agent.components().engine;
+        VrrpEventDispatcher vrrpEvents = agent.components().vrrpEvents;
         try (SystemdWatchdog watchdog =
-                SystemdWatchdog.start(systemd, agent::isAlive, () -> SystemdStatusLine.of(agent.roles()))) {
-            agent.setChangeListener(watchdog::onStatusChanged);
+                SystemdWatchdog.start(systemd, engine::isResponsive, () -> SystemdStatusLine.of(vrrpEvents.roles()))) {
+            vrrpEvents.onChange(watchdog::onStatusChanged);
             systemd.notifyReady();
             handleSignals(agent, requests, systemd, watchdog);
         }

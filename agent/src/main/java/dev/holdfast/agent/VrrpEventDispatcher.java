@@ -1,13 +1,18 @@
 package dev.holdfast.agent;
 
+import dev.holdfast.agent.cluster.heal.CurrentReconciler;
 import dev.holdfast.agent.failover.notify.NotifyEvent;
+import dev.holdfast.agent.failover.notify.NotifyHooks;
 import dev.holdfast.agent.failover.track.TrackerEffect;
 import dev.holdfast.agent.failover.track.Trackers;
 import dev.holdfast.agent.failover.vrrp.MasterStateTracker;
 import dev.holdfast.agent.failover.vrrp.ServiceRouters;
 import dev.holdfast.agent.monitoring.history.AddressMove;
+import dev.holdfast.agent.runtime.ActiveConfig;
 import dev.holdfast.agent.runtime.log.LogRateLimiter;
 import dev.holdfast.agent.runtime.text.TextFormat;
+import dev.holdfast.config.InstanceConfig;
+import dev.holdfast.swarm.loop.Reconciler;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.RouterId;
 import dev.holdfast.vrrp.engine.status.EngineListener;
@@ -20,45 +25,78 @@ import dev.holdfast.vrrp.wire.RejectReason;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Receives the VRRP engine's events. It logs them, remembers the state of each instance and sync group, and forwards
- * transitions to the hooks, the history and self-healing. It runs on the VRRP event loop, so nothing here may block.
+ * transitions to the hooks, self-healing and its own listeners. It runs on the VRRP event loop, so nothing here may
+ * block.
  */
 final class VrrpEventDispatcher implements EngineListener {
     private static final Logger LOG = LoggerFactory.getLogger(VrrpEventDispatcher.class);
 
     private final Map<RouterId, VrrpState> states = new ConcurrentHashMap<>();
     private final Map<String, VrrpState> groups = new ConcurrentHashMap<>();
-    private final Consumer<AddressMove> history;
-    private final MasterStateTracker mastership;
+    private final Map<String, Integer> loggedPriorities = new ConcurrentHashMap<>();
+    private final List<Runnable> changeListeners = new CopyOnWriteArrayList<>();
+    private final List<Consumer<AddressMove>> moveListeners = new CopyOnWriteArrayList<>();
+    private final ActiveConfig config;
     private final Trackers trackers;
-    private final Consumer<NotifyEvent> onTransition;
-    private final Consumer<NotifyEvent> onRivalGone;
+    private final NotifyHooks hooks;
+    private final MasterStateTracker mastership;
+    private final CurrentReconciler reconciler;
 
-    /**
-     * Creates the listener. None of the consumers may block.
-     *
-     * @param history receives each move of a VIP to or from this host
-     * @param onTransition receives each transition of an instance or a sync group
-     * @param onRivalGone is called when a competing MASTER has stepped down and this host remains MASTER
-     */
     VrrpEventDispatcher(
-            Consumer<AddressMove> history,
-            MasterStateTracker mastership,
+            ActiveConfig config,
             Trackers trackers,
-            Consumer<NotifyEvent> onTransition,
-            Consumer<NotifyEvent> onRivalGone) {
-        this.history = history;
-        this.mastership = mastership;
+            NotifyHooks hooks,
+            MasterStateTracker mastership,
+            CurrentReconciler reconciler) {
+        this.config = config;
         this.trackers = trackers;
-        this.onTransition = onTransition;
-        this.onRivalGone = onRivalGone;
+        this.hooks = hooks;
+        this.mastership = mastership;
+        this.reconciler = reconciler;
+    }
+
+    /** Adds a listener that runs whenever a state or a priority may have changed. It must not block. */
+    void onChange(Runnable listener) {
+        changeListeners.add(listener);
+    }
+
+    /** Adds a listener for each move of a VIP to or from this host. It must not block. */
+    void onMove(Consumer<AddressMove> listener) {
+        moveListeners.add(listener);
+    }
+
+    void notifyChanged() {
+        changeListeners.forEach(Runnable::run);
+    }
+
+    /** Logs the effective priority that the trackers have computed for an instance, if it has changed. */
+    void priorityChanged(String name, int priority) {
+        config.get().vrrp().findInstance(name).ifPresent(instance -> {
+            int old = Objects.requireNonNullElse(
+                    loggedPriorities.put(name, priority), instance.spec().priority());
+            if (old != priority) {
+                LOG.info(LogRateLimiter.ALWAYS, "({}) Changing effective priority from {} to {}", name, old, priority);
+            }
+        });
+        notifyChanged();
+    }
+
+    /** Returns the current state of each configured instance, by instance name. */
+    Map<String, VrrpState> roles() {
+        return config.get().vrrp().instances().stream()
+                .map(InstanceConfig::spec)
+                .collect(Collectors.toMap(InstanceSpec::name, this::state));
     }
 
     /** Returns the instance's current effective priority. */
@@ -82,11 +120,13 @@ final class VrrpEventDispatcher implements EngineListener {
                 to,
                 reason.text(),
                 detail.isEmpty() ? "" : " (" + detail + ")");
-        // Owning a service VIP does not make this host responsible for recovering the Swarm.
+        // A service VIP has no hooks, and owning one does not make this host responsible for recovering the Swarm.
         if (!ServiceRouters.isServiceRouter(instance.name())) {
             mastership.onStateEntered(instance.id(), to);
+            hooks.onTransition(new NotifyEvent(instance.name(), NotifyEvent.State.of(to), priority(instance)));
         }
-        onTransition.accept(new NotifyEvent(instance.name(), NotifyEvent.State.of(to), priority(instance)));
+        reconciler.get().ifPresent(Reconciler::wake);
+        notifyChanged();
     }
 
     @Override
@@ -96,14 +136,15 @@ final class VrrpEventDispatcher implements EngineListener {
             TransitionReason reason,
             Optional<IpAddress> peerAddress,
             Duration sinceLastAdvertisement) {
-        history.accept(new AddressMove(
+        AddressMove move = new AddressMove(
                 instance.addresses(),
                 taken,
                 reason,
                 peerAddress,
                 sinceLastAdvertisement,
                 () -> describeFailingTrackers(instance.name(), reason),
-                System.nanoTime()));
+                System.nanoTime());
+        moveListeners.forEach(listener -> listener.accept(move));
     }
 
     /** Returns the failing health checks of an instance, with which the history explains why its VIPs have moved. */
@@ -137,14 +178,15 @@ final class VrrpEventDispatcher implements EngineListener {
     @Override
     public void rivalGone(InstanceSpec instance) {
         LOG.info("({}) The other MASTER has stepped down", instance.name());
-        onRivalGone.accept(new NotifyEvent(instance.name(), NotifyEvent.State.MASTER, priority(instance)));
+        hooks.onRivalGone(new NotifyEvent(instance.name(), NotifyEvent.State.MASTER, priority(instance)));
     }
 
     @Override
     public void groupChanged(String group, VrrpState from, VrrpState to) {
         groups.put(group, to);
         LOG.info(LogRateLimiter.ALWAYS, "VRRP_Group({}) Syncing instances to {} state", group, to);
-        onTransition.accept(NotifyEvent.ofGroup(group, to));
+        hooks.onTransition(NotifyEvent.ofGroup(group, to));
+        notifyChanged();
     }
 
     @Override

@@ -40,8 +40,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -122,7 +120,6 @@ class AgentTest {
         assertThat(status.toString()).doesNotContain("s3cret");
     }
 
-
     @Test
     void publishesSyncGroupTransitionToHooksAndStatus() throws Exception {
         // The group has the same name as its member, and the two must not be confused.
@@ -192,7 +189,7 @@ class AgentTest {
         writeConfig(100, "Gateway");
         agent.reload();
         await().until(() -> readStateFile().equals("INSTANCE Gateway MASTER 100\n"));
-        assertThat(agent.roles()).isEqualTo(Map.of("Gateway", VrrpState.MASTER));
+        assertThat(agent.components().vrrpEvents.roles()).isEqualTo(Map.of("Gateway", VrrpState.MASTER));
     }
 
     @Test

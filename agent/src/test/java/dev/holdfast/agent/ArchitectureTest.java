@@ -48,6 +48,18 @@ class ArchitectureTest {
         assertNoDependency("dev.holdfast.agent.*..", "dev.holdfast.agent");
     }
 
+    /** The agent holds its lock while it waits for the components, so one that called it could deadlock. */
+    @Test
+    void onlySignalLoopUsesAgent() {
+        noClasses()
+                .that()
+                .doNotBelongToAnyOf(Agent.class, AgentSignalLoop.class)
+                .should()
+                .dependOnClassesThat()
+                .belongToAnyOf(Agent.class)
+                .check(MAIN_CLASSES);
+    }
+
     @Test
     void onlyMainUsesCommandLine() {
         noClasses()

@@ -11,6 +11,7 @@ import dev.holdfast.agent.api.http.ServerSentEvents;
 import dev.holdfast.agent.api.http.ServerSentEvents.Feed;
 import dev.holdfast.agent.monitoring.history.Event;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
+import dev.holdfast.agent.monitoring.status.HttpServerStatus;
 import dev.holdfast.agent.monitoring.status.ReportCodec;
 import dev.holdfast.agent.runtime.text.JsonCodec;
 import java.io.IOException;
@@ -93,7 +94,8 @@ class StatusPageStatesTest {
                         new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                         List.of(),
                         none(),
-                        new ServerSentEvents(feed));
+                        new ServerSentEvents(feed),
+                        new HttpServerStatus());
                 Browser browser = Browser.start(directory)) {
             InetSocketAddress address = Await.value(
                     "the page to be served", SOON, () -> api.address().orElse(null));

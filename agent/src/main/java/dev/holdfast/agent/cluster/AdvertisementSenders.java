@@ -45,6 +45,15 @@ public final class AdvertisementSenders {
                 instance -> withOwnKeys.contains(instance.spec().name()) ? Optional.empty() : instance.lastSigner());
     }
 
+    /** Returns the addresses of other hosts that also claim to be MASTER of one of this host's instances. */
+    public static List<InetAddress> competingMasters(VrrpEngineApi engine) {
+        return engine.tryStatus().orElse(List.of()).stream()
+                .flatMap(instance -> instance.rival().stream()
+                        .map(rival -> withScope(rival, instance.spec().interfaceName())))
+                .distinct()
+                .toList();
+    }
+
     /** Collects one remote address from the status of each configured instance, ignoring {@link ServiceRouters}. */
     private Set<InetAddress> collect(Function<InstanceStatus, Optional<IpAddress>> sender) {
         try {
@@ -61,7 +70,7 @@ public final class AdvertisementSenders {
     }
 
     /** Converts an address, and adds the interface as its scope if it is an IPv6 link-local address. */
-    public static InetAddress withScope(IpAddress address, String interfaceName) {
+    private static InetAddress withScope(IpAddress address, String interfaceName) {
         InetAddress plain = address.toInetAddress();
         return plain instanceof Inet6Address && plain.isLinkLocalAddress()
                 ? InetAddress.ofLiteral(address + "%" + interfaceName)

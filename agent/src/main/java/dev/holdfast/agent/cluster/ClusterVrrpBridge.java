@@ -1,5 +1,6 @@
 package dev.holdfast.agent.cluster;
 
+import dev.holdfast.agent.cluster.heal.CurrentReconciler;
 import dev.holdfast.agent.cluster.peers.ClusterAdvertisements;
 import dev.holdfast.agent.cluster.peers.ClusterIdentity;
 import dev.holdfast.agent.cluster.peers.LocalMember;
@@ -59,15 +60,15 @@ public final class ClusterVrrpBridge implements LocalMember {
 
     private final VrrpEngineApi engine;
     private final Supplier<Path> configFile;
-    private final Supplier<Optional<Reconciler>> reconciler;
+    private final CurrentReconciler reconciler;
     private final AddressFollower addressFollower;
     private final Membership membership;
     private final AdvertisementSenders advertisementSenders;
     private HoldfastConfig config;
     private boolean maintenance;
 
-    /** True between {@link #apply} and {@link #stop}. */
-    private boolean running;
+    /** Written under the lock, and read without it. */
+    private volatile boolean running;
 
     /**
      * The member list that was last applied to the engine. It is unchanged after a failure, so the next call retries.
@@ -80,13 +81,12 @@ public final class ClusterVrrpBridge implements LocalMember {
      * Creates the bridge with an empty member list. The VRRP engine is not configured until {@link #apply}.
      *
      * @param configFile supplies the path of the configuration file
-     * @param reconciler supplies the Swarm reconciler, or empty while Swarm support is disabled
      */
     public ClusterVrrpBridge(
             VrrpEngineApi engine,
             HoldfastConfig config,
             Supplier<Path> configFile,
-            Supplier<Optional<Reconciler>> reconciler,
+            CurrentReconciler reconciler,
             AddressFollower addressFollower,
             Path stateDir) {
         this.addressFollower = addressFollower;
@@ -147,6 +147,11 @@ public final class ClusterVrrpBridge implements LocalMember {
         }
     }
 
+    /** Returns true from the first successful {@link #apply} until {@link #stop}. */
+    public boolean isRunning() {
+        return running;
+    }
+
     /** Stops applying changes of the member list to the VRRP engine. */
     public synchronized void stop() {
         running = false;
@@ -190,8 +195,8 @@ public final class ClusterVrrpBridge implements LocalMember {
 
     private Optional<InetAddress> swarmNodeAddress() {
         return reconciler
-                .get()
-                .flatMap(current -> current.world().docker().snapshot())
+                .world()
+                .flatMap(world -> world.docker().snapshot())
                 .flatMap(SwarmSnapshot::nodeAddress)
                 .flatMap(address -> Endpoint.parse(address, Endpoint.SWARM_PORT))
                 .flatMap(Endpoint::address);

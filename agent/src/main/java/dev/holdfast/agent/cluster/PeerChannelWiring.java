@@ -1,5 +1,6 @@
 package dev.holdfast.agent.cluster;
 
+import dev.holdfast.agent.cluster.heal.CurrentReconciler;
 import dev.holdfast.agent.cluster.peers.ClusterAdvertisements;
 import dev.holdfast.agent.cluster.peers.Membership;
 import dev.holdfast.agent.cluster.peers.PeerMessenger;
@@ -8,11 +9,13 @@ import dev.holdfast.agent.cluster.peers.PeersStatus;
 import dev.holdfast.agent.cluster.peers.SwarmAddresses;
 import dev.holdfast.agent.runtime.ControlException;
 import dev.holdfast.config.HoldfastConfig;
-import dev.holdfast.swarm.api.PeerRequestHandler;
 import dev.holdfast.swarm.api.Peers;
 import dev.holdfast.swarm.core.gate.HeartbeatFactory;
 import dev.holdfast.swarm.core.peer.AddressReport;
 import dev.holdfast.swarm.core.peer.Heartbeat;
+import dev.holdfast.swarm.core.peer.PeerReply;
+import dev.holdfast.swarm.core.peer.PeerRequest;
+import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.host.LocalAddresses;
 import dev.holdfast.swarm.loop.Reconciler;
@@ -22,9 +25,9 @@ import dev.holdfast.vrrp.net.IpAddress;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
-import java.util.function.Supplier;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,9 +37,10 @@ import org.jspecify.annotations.Nullable;
 public final class PeerChannelWiring implements AutoCloseable {
     private final SwarmAddresses swarmAddresses = new SwarmAddresses();
     private final BooleanSupplier isMaster;
-    private final Supplier<Optional<Reconciler>> reconciler;
+    private final CurrentReconciler reconciler;
     private final PeerMessenger messenger;
     private final Membership membership;
+    private final Map<Class<?>, Function<PeerRequest, PeerReply>> handlers = new ConcurrentHashMap<>();
     private volatile String localName = "";
     /** The report that was built last, with the {@link World} (the reconciler's snapshot) that it was built from. */
     private volatile Map.@Nullable Entry<World, Heartbeat> lastReport;
@@ -48,15 +52,9 @@ public final class PeerChannelWiring implements AutoCloseable {
      * Creates the messenger. Its channel stays closed until the first {@link #apply}.
      *
      * @param isMaster supplies whether this host is MASTER of any VRRP instance
-     * @param reconciler supplies the Swarm reconciler, or empty while Swarm support is disabled
-     * @param requestHandler handles requests about the Swarm, the status and test packets
      * @param vrrpBridge provides the member list
      */
-    public PeerChannelWiring(
-            BooleanSupplier isMaster,
-            Supplier<Optional<Reconciler>> reconciler,
-            PeerRequestHandler requestHandler,
-            ClusterVrrpBridge vrrpBridge) {
+    public PeerChannelWiring(BooleanSupplier isMaster, CurrentReconciler reconciler, ClusterVrrpBridge vrrpBridge) {
         this.membership = vrrpBridge.membership();
         this.isMaster = isMaster;
         this.reconciler = reconciler;
@@ -64,12 +62,12 @@ public final class PeerChannelWiring implements AutoCloseable {
         this.messenger = new PeerMessenger(
                 new PeerRequestRouter(
                         this::localReport,
-                        () -> SwarmAddresses.managerEndpoints(world()),
+                        () -> SwarmAddresses.managerEndpoints(reconciler.world()),
                         new TcpManagerProbe(),
-                        requestHandler),
+                        this::handleRequest),
                 this::localReport,
                 LocalAddresses.ofThisHost()::current,
-                () -> swarmAddresses.updateAndGet(world()),
+                () -> swarmAddresses.updateAndGet(reconciler.world()),
                 membership,
                 vrrpBridge);
     }
@@ -117,8 +115,21 @@ public final class PeerChannelWiring implements AutoCloseable {
         return messenger.status();
     }
 
-    private Optional<World> world() {
-        return reconciler.get().map(Reconciler::world);
+    /** Sets the handler for one type of request from other agents. It must be thread-safe. */
+    public <R extends PeerRequest> void onRequest(Class<R> type, Function<R, PeerReply> handler) {
+        handlers.put(type, request -> handler.apply(type.cast(request)));
+    }
+
+    /** Passes a request to the handler of its type. All other requests are meant for self-healing. */
+    private PeerReply handleRequest(String from, PeerRequest request) {
+        Function<PeerRequest, PeerReply> handler = handlers.get(request.getClass());
+        if (handler != null) {
+            return handler.apply(request);
+        }
+        return reconciler
+                .get()
+                .map(running -> running.handlePeerRequest(from, request))
+                .orElseGet(() -> PeerReply.refused(Reason.DISABLED));
     }
 
     private Heartbeat localReport() {

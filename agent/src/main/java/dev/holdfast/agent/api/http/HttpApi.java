@@ -1,6 +1,7 @@
 package dev.holdfast.agent.api.http;
 
 import dev.holdfast.agent.monitoring.status.HttpRefusal;
+import dev.holdfast.agent.monitoring.status.HttpServerStatus;
 import dev.holdfast.agent.runtime.text.HostCommands;
 import dev.holdfast.agent.runtime.text.Runbooks;
 import dev.holdfast.peer.net.Listener;
@@ -38,8 +39,8 @@ public final class HttpApi implements AutoCloseable {
     private final InetSocketAddress listenAddress;
     private final List<String> extraHostNames;
     private final Map<String, PageCache> pages;
-    /** Serves the event stream. It also counts every {@code HttpRefusal} of this server, whatever the path. */
     private final ServerSentEvents streams;
+    private final HttpServerStatus status;
 
     private final Duration retryInterval;
     private final BooleanSupplier hasSpareDescriptors;
@@ -59,8 +60,12 @@ public final class HttpApi implements AutoCloseable {
      * @param extraHostNames the DNS names to accept in the Host header, in addition to this host's own names
      */
     public HttpApi(
-            InetSocketAddress listenAddress, List<String> extraHostNames, Pages pages, ServerSentEvents streams) {
-        this(listenAddress, extraHostNames, pages, streams, RETRY_INTERVAL, OpenFileLimit::hasSpareDescriptors);
+            InetSocketAddress listenAddress,
+            List<String> extraHostNames,
+            Pages pages,
+            ServerSentEvents streams,
+            HttpServerStatus status) {
+        this(listenAddress, extraHostNames, pages, streams, status, RETRY_INTERVAL, OpenFileLimit::hasSpareDescriptors);
     }
 
     HttpApi(
@@ -68,11 +73,13 @@ public final class HttpApi implements AutoCloseable {
             List<String> extraHostNames,
             Pages pages,
             ServerSentEvents streams,
+            HttpServerStatus status,
             Duration retryInterval,
             BooleanSupplier hasSpareDescriptors) {
         this.listenAddress = listenAddress;
         this.extraHostNames = List.copyOf(extraHostNames);
         this.streams = streams;
+        this.status = status;
         this.retryInterval = retryInterval;
         this.hasSpareDescriptors = hasSpareDescriptors;
         this.pages = Map.of(
@@ -110,6 +117,7 @@ public final class HttpApi implements AutoCloseable {
                 tryStartServing();
             } else if (!hasSpareDescriptors.getAsBoolean()) {
                 stopServing();
+                status.setFailing(true);
                 outageLogged = true;
                 LOG.warn("HTTP: closing {} and its connections, and will retry: {}", addressText(), TOO_MANY_FILES);
             }
@@ -134,9 +142,11 @@ public final class HttpApi implements AutoCloseable {
         }
         try {
             server = listen();
+            status.setFailing(false);
             outageLogged = false;
             LOG.info("HTTP: listening on {}", addressText());
         } catch (IOException e) {
+            status.setFailing(true);
             if (!outageLogged) {
                 LOG.warn("HTTP: cannot listen on {}, and will retry: {}", addressText(), e.getMessage());
                 outageLogged = true;
@@ -153,7 +163,7 @@ public final class HttpApi implements AutoCloseable {
             // A server that starts only partly would leak its descriptors.
             throw new IOException(TOO_MANY_FILES);
         }
-        ClientLimits limits = new ClientLimits(streams::recordRefusal);
+        ClientLimits limits = new ClientLimits(status::recordRefusal);
         // The listener itself accepts any number of clients, because ClientLimits evicts the surplus.
         return new Listener(
                 listenAddress, Integer.MAX_VALUE, client -> new HttpExchange(client, limits, this::route).start());
@@ -171,7 +181,7 @@ public final class HttpApi implements AutoCloseable {
             exchange.refuse(405, "method not allowed: this API is read-only, and accepts only GET and HEAD");
         } else if (!allowedHosts.permits(path.get(), request.headers())) {
             HttpRefusal refusal = HttpRefusal.UNKNOWN_HOST;
-            streams.recordRefusal(refusal);
+            status.recordRefusal(refusal);
             exchange.refuse(403, refusal.label() + ": " + HostCommands.adapt(refusal.text()));
         } else {
             serve(path.get(), request, exchange);

@@ -1,24 +1,17 @@
 package dev.holdfast.agent.api.http;
 
-import dev.holdfast.agent.monitoring.status.HttpRefusal;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.EnumMap;
-import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * Pushes the cluster's status to the status page as server-sent events (WHATWG HTML, section 9.2). It also counts the
- * clients that the HTTP server has rejected.
+ * Pushes the cluster's status to the status page as server-sent events (WHATWG HTML, section 9.2).
  *
  * <p>Each stream ends before the server's response timeout, and the browser then reconnects. The number of streams is
  * limited only by {@link ClientLimits}, because a single client could use up a separate quota and lock out the others.
  */
 public final class ServerSentEvents {
-    private static final Logger LOG = LoggerFactory.getLogger(ServerSentEvents.class);
 
     /** Shorter than {@link HttpExchange}'s response timeout of 30 s, to leave time for a final write. */
     static final Duration STREAM_LIFETIME = Duration.ofSeconds(25);
@@ -32,7 +25,6 @@ public final class ServerSentEvents {
     private static final byte[] HEARTBEAT = bytes("event: beat\ndata: 1\n\n");
 
     private final Feed feed;
-    private final Map<HttpRefusal, Long> refusals = new EnumMap<>(HttpRefusal.class);
 
     // The cache of encode(): a version's bytes and its number. Guarded by this object's lock.
     private byte @Nullable [] latestChunk;
@@ -40,13 +32,6 @@ public final class ServerSentEvents {
 
     public ServerSentEvents(Feed feed) {
         this.feed = feed;
-    }
-
-    /** Returns the number of rejected clients by reason. Reasons that never occurred are omitted. */
-    public Map<HttpRefusal, Long> refusals() {
-        synchronized (refusals) {
-            return Map.copyOf(refusals);
-        }
     }
 
     /** Streams events until the stream's lifetime ends or the client disconnects. Each client has its own thread. */
@@ -78,14 +63,6 @@ public final class ServerSentEvents {
 
     private static byte[] bytes(String text) {
         return text.getBytes(StandardCharsets.UTF_8);
-    }
-
-    /** Counts a rejected client. */
-    void recordRefusal(HttpRefusal reason) {
-        LOG.debug("HTTP refuses a client: {}: {}", reason.label(), reason.text());
-        synchronized (refusals) {
-            refusals.merge(reason, 1L, Long::sum);
-        }
     }
 
     /**

@@ -61,23 +61,24 @@ public final class SwarmSupervisor implements AutoCloseable {
 
     private final Path stateDir;
     private final MasterStateTracker mastership;
+    private final CurrentReconciler published;
     private final HealListener listener;
     private final DockerRequestListener requestListener;
-    private final Supplier<Peers> peers;
+    private final Peers peers;
     private final Supplier<List<InetAddress>> competingMasters;
     private final BiFunction<String, String, OverlayOutcome> overlayProbe;
 
-    /** The running {@link SwarmHealer}, or null if there is none. It is written under the lock, and read without it. */
-    private volatile @Nullable Running running;
+    /** The running {@link SwarmHealer}, or null if there is none. Guarded by this object's lock. */
+    private @Nullable Running running;
 
     private record Running(URI dockerHost, SwarmHealer healer) {}
 
     /**
      * Creates a supervisor that is idle until the first {@link #apply}.
      *
+     * @param published receives each reconciler that is started
      * @param listener receives the results of each reconciliation round
      * @param requestListener receives the duration of each request to Docker
-     * @param peers supplies access to the other agents each time self-healing starts
      * @param competingMasters supplies the addresses of other routers that send VRRP advertisements while this host is
      *     MASTER
      * @param overlayProbe implements {@link HostGateway#probeOverlay}
@@ -85,15 +86,17 @@ public final class SwarmSupervisor implements AutoCloseable {
     public SwarmSupervisor(
             Path stateDir,
             MasterStateTracker mastership,
+            CurrentReconciler published,
             HealListener listener,
             DockerRequestListener requestListener,
-            Supplier<Peers> peers,
+            Peers peers,
             Supplier<List<InetAddress>> competingMasters,
             BiFunction<String, String, OverlayOutcome> overlayProbe) {
         this.overlayProbe = overlayProbe;
         this.competingMasters = competingMasters;
         this.stateDir = stateDir;
         this.mastership = mastership;
+        this.published = published;
         this.listener = listener;
         this.requestListener = requestListener;
         this.peers = peers;
@@ -120,6 +123,7 @@ public final class SwarmSupervisor implements AutoCloseable {
                 new SwarmHealer(config, threads -> createEnvironment(docker, staleLeaderDetector, threads), listener);
         Reconciler reconciler = healer.reconciler();
         running = new Running(config.dockerHost(), healer);
+        published.set(Optional.of(reconciler));
         mastership.setListener(master -> reconciler.submit(new Observation.MastershipChanged(master)));
         healer.subscribeTo(new DockerEvents(docker));
     }
@@ -138,7 +142,7 @@ public final class SwarmSupervisor implements AutoCloseable {
                 new NetworkWitnessProbe(addresses, ArpProbes::isWitnessReachable),
                 addresses,
                 HostUptime.ofThisHost(),
-                peers.get(),
+                peers,
                 stateDirectory,
                 HealClock.system(),
                 new Random(),
@@ -153,7 +157,7 @@ public final class SwarmSupervisor implements AutoCloseable {
 
     /** Returns the running reconciler, or empty if Swarm support is disabled. */
     public Optional<Reconciler> reconciler() {
-        return Optional.ofNullable(running).map(current -> current.healer().reconciler());
+        return published.get();
     }
 
     /** Returns the running reconciler, or fails the calling command if Swarm support is disabled. */
@@ -187,11 +191,9 @@ public final class SwarmSupervisor implements AutoCloseable {
 
     /** Answers another agent's request about the Swarm. */
     public PeerReply answer(String from, PeerRequest request) {
-        Running current = running;
-        if (current == null) {
-            return PeerReply.refused(Reason.DISABLED, Optional.of("Swarm monitoring is disabled"));
-        }
-        return current.healer().reconciler().handlePeerRequest(from, request);
+        return reconciler()
+                .map(reconciler -> reconciler.handlePeerRequest(from, request))
+                .orElseGet(() -> PeerReply.refused(Reason.DISABLED, Optional.of("Swarm monitoring is disabled")));
     }
 
     @Override
@@ -199,6 +201,7 @@ public final class SwarmSupervisor implements AutoCloseable {
         mastership.removeListener();
         Running current = running;
         running = null;
+        published.set(Optional.empty());
         if (current != null) {
             current.healer().close();
         }

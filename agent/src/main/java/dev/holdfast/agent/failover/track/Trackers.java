@@ -50,7 +50,6 @@ public final class Trackers implements AutoCloseable {
      */
     private static final Duration FIRST_RESULTS_TIMEOUT = Duration.ofMinutes(2);
 
-    private final BiConsumer<String, EffectivePriority> listener;
     private final InterfaceProbe.LinkStates interfaces = new InterfaceProbe.LinkStates();
     private final LatestSwarmSnapshot swarm;
 
@@ -75,6 +74,7 @@ public final class Trackers implements AutoCloseable {
      */
     private Map<String, AddressTracking.Fitness> fitness = Map.of();
 
+    private BiConsumer<String, EffectivePriority> listener = (_, _) -> {};
     private boolean maintenance;
     private boolean closed;
 
@@ -92,19 +92,18 @@ public final class Trackers implements AutoCloseable {
         }
     }
 
-    /**
-     * Starts with no trackers.
-     *
-     * @param listener receives an instance's name and effective priority on each change. Called under a lock to keep the
-     *     order, so it must return at once
-     * @param swarm the latest Swarm snapshot
-     */
-    public Trackers(
-            BiConsumer<String, EffectivePriority> listener, LatestSwarmSnapshot swarm, CheckListener checkListener) {
-
-        this.listener = listener;
+    /** Starts with no trackers. */
+    public Trackers(LatestSwarmSnapshot swarm, CheckListener checkListener) {
         this.swarm = swarm;
         this.checkListener = checkListener;
+    }
+
+    /**
+     * Sets the listener that receives an instance's name and effective priority on each change. It is called under a
+     * lock to keep the order, so it must return at once.
+     */
+    public synchronized void onPriorityChange(BiConsumer<String, EffectivePriority> next) {
+        listener = next;
     }
 
     /** Records the new state of a network interface. Never blocks for long; may be called on the event loop. */

@@ -25,6 +25,8 @@ import org.jspecify.annotations.Nullable;
  * tests replace the engine, which needs raw sockets.
  */
 public interface VrrpEngineApi {
+    /** The agent counts as unhealthy if the engine does not report its status in this time. */
+    Duration STATUS_TIMEOUT = Duration.ofSeconds(1);
     /** Turns real-time scheduling on or off. The result holds the error if the kernel refuses. */
     CompletableFuture<Optional<String>> realTime(boolean enabled);
 
@@ -54,12 +56,25 @@ public interface VrrpEngineApi {
     /** Lets an instance preempt again after {@link #handOver}. */
     CompletableFuture<Void> standForElection(String instance);
 
-
     /** Hands over all VIPs, and then stops. */
     CompletableFuture<Void> leave(Duration timeout);
 
     /** Releases all VIPs and stops immediately. */
     CompletableFuture<Void> stop();
+
+    /** Returns the status of each instance, or empty if the event loop fails or does not respond in time. */
+    default Optional<List<InstanceStatus>> tryStatus() {
+        try {
+            return Optional.of(await(status(), STATUS_TIMEOUT));
+        } catch (EngineException e) {
+            return Optional.empty();
+        }
+    }
+
+    /** Returns whether the event loop responds. */
+    default boolean isResponsive() {
+        return tryStatus().isPresent();
+    }
 
     /**
      * Waits for a request to the engine.

@@ -15,7 +15,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Supplier;
 import java.util.stream.Gatherers;
 
 /**
@@ -29,12 +28,12 @@ final class EventLogReplicator {
     private static final int MAX_MESSAGE_CHARACTERS = 128 << 10;
 
     private final EventLog log;
-    private final Supplier<Peers> peers;
+    private final Peers peers;
 
     /** The hosts with which a synchronization has succeeded since {@link #onLogChanged}. */
     private final Set<String> syncedHosts = new HashSet<>();
 
-    EventLogReplicator(EventLog log, Supplier<Peers> peers) {
+    EventLogReplicator(EventLog log, Peers peers) {
         this.log = log;
         this.peers = peers;
     }
@@ -58,7 +57,7 @@ final class EventLogReplicator {
     }
 
     private List<String> findReachableUnsyncedHosts() {
-        KnownPeers known = peers.get().hosts();
+        KnownPeers known = peers.hosts();
         return known
                 .reportsWithin(KnownPeers.PRESENCE_TIMEOUT, HealClock.system().timestamp())
                 .stream()
@@ -69,7 +68,7 @@ final class EventLogReplicator {
 
     /** Returns the host's reply, or empty if there is no readable reply. */
     private Optional<SyncMessage> send(String host, SyncMessage message) {
-        PeerReply reply = peers.get().ask(host, new PeerRequest.Notes(encode(message)), REQUEST_TIMEOUT);
+        PeerReply reply = peers.ask(host, new PeerRequest.Notes(encode(message)), REQUEST_TIMEOUT);
         if (reply instanceof PeerReply.Notes(PeerReply.Document document)) {
             return decode(document);
         }

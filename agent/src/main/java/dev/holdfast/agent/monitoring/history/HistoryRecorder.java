@@ -69,7 +69,7 @@ public final class HistoryRecorder implements AutoCloseable {
     private static final int MAX_QUEUED_MOVES = 1_024;
 
     private final Supplier<String> hostName;
-    private final Supplier<Peers> peers;
+    private final Peers peers;
     private final EventLogFile file;
     private final EventLogReplicator replicator;
     private final Timestamp started = HealClock.system().timestamp();
@@ -99,7 +99,7 @@ public final class HistoryRecorder implements AutoCloseable {
     /** The reconciler's latest round, whose world includes the journal of repairs. */
     private volatile Optional<Round> round = Optional.empty();
 
-    public HistoryRecorder(Path stateDir, Supplier<String> hostName, Supplier<Peers> peers, Scheduler scheduler) {
+    public HistoryRecorder(Path stateDir, Supplier<String> hostName, Peers peers, Scheduler scheduler) {
         this.file = new EventLogFile(stateDir);
         this.hostName = hostName;
         this.peers = peers;
@@ -218,7 +218,7 @@ public final class HistoryRecorder implements AutoCloseable {
     private boolean isCatchUpOver() {
         boolean timedOut =
                 started.hasReachedAge(CATCH_UP_TIMEOUT, HealClock.system().timestamp());
-        return replicator.isSyncedWithAnyHost() || peers.get().hosts().channelDisabled() || timedOut;
+        return replicator.isSyncedWithAnyHost() || peers.hosts().channelDisabled() || timedOut;
     }
 
     /** Records the agent's start (the first time), the queued moves, the new repairs, and the stop. */
@@ -234,7 +234,7 @@ public final class HistoryRecorder implements AutoCloseable {
         }
         while (!moves.isEmpty() && (stopTime.isPresent() || moves.element().isDue(now.nanos()))) {
             List<AddressMove> batch = removeOldestBatchOfMoves();
-            events.addAll(AddressMove.toEvents(batch, host, peers.get().hosts().byAddress(), now.nanos()));
+            events.addAll(AddressMove.toEvents(batch, host, peers.hosts().byAddress(), now.nanos()));
         }
         round.ifPresent(latest -> operations
                 .collectNew(host, latest, log.timeline())

@@ -52,13 +52,13 @@ public final class StatusService {
     public StatusService(
             Supplier<Optional<AgentSnapshot>> snapshots,
             Supplier<HoldfastConfig> config,
-            Supplier<Peers> peers,
+            Peers peers,
             Supplier<MemberList> members) {
         this.members = members;
         this.snapshots = snapshots;
         this.config = config;
         this.collector = new ClusterStatusCollector(
-                (agent, request) -> peers.get().ask(agent, request, ClusterStatusCollector.TIMEOUT));
+                (agent, request) -> peers.ask(agent, request, ClusterStatusCollector.TIMEOUT));
     }
 
     /** Returns this agent's status, or empty if its event loop does not respond. */

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.holdfast.agent.api.http.HttpApi.Pages;
 import dev.holdfast.agent.monitoring.status.HttpRefusal;
+import dev.holdfast.agent.monitoring.status.HttpServerStatus;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -74,6 +75,7 @@ class HttpApiTest {
             return new Page(200, "application/json", "{\"agents\":[]}\n");
         }
     };
+    private final HttpServerStatus serverStatus = new HttpServerStatus();
     private final ServerSentEvents streams = new ServerSentEvents((_, _) -> Optional.empty());
     private final AtomicBoolean spareDescriptors = new AtomicBoolean(true);
     private HttpApi api;
@@ -81,7 +83,13 @@ class HttpApiTest {
     @BeforeEach
     void open() {
         api = new HttpApi(
-                ANY_PORT, List.of("swarm.example.com"), pages, streams, Duration.ofMillis(50), spareDescriptors::get);
+                ANY_PORT,
+                List.of("swarm.example.com"),
+                pages,
+                streams,
+                serverStatus,
+                Duration.ofMillis(50),
+                spareDescriptors::get);
         await().until(() -> api.address().isPresent());
     }
 
@@ -172,7 +180,7 @@ class HttpApiTest {
                 .startsWith("HTTP/1.1 403 ")
                 .contains("unknown-host", "holdfast.http.allowed-hosts")
                 .doesNotContain("evil");
-        assertThat(streams.refusals()).containsEntry(HttpRefusal.UNKNOWN_HOST, 1L);
+        assertThat(serverStatus.refusals()).containsEntry(HttpRefusal.UNKNOWN_HOST, 1L);
         assertThat(sendRaw("HEAD " + rest + "swarm.example.com:9651\r\n\r\n")).startsWith("HTTP/1.1 200 ");
     }
 
@@ -248,8 +256,8 @@ class HttpApiTest {
                     // The server evicted the connection before connect() returned.
                 }
             }
-            await().until(() ->
-                    streams.refusals().getOrDefault(HttpRefusal.TOO_MANY_CONNECTIONS, 0L) == ClientLimits.MAX_CLIENTS);
+            await().until(() -> serverStatus.refusals().getOrDefault(HttpRefusal.TOO_MANY_CONNECTIONS, 0L)
+                    == ClientLimits.MAX_CLIENTS);
             try (Socket other = new Socket()) {
                 other.connect(serverAddress());
                 other.getOutputStream().write("GET /readyz HTTP/1.0\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
@@ -308,8 +316,10 @@ class HttpApiTest {
                     List.of(),
                     pages,
                     streams,
+                    serverStatus,
                     Duration.ofMillis(50),
                     () -> true);
+            await().until(serverStatus::isFailing);
             assertThat(waiting.address()).isEmpty();
         }
         try (waiting) {

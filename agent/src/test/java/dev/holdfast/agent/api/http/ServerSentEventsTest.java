@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import dev.holdfast.agent.api.http.HttpApi.Pages;
 import dev.holdfast.agent.api.http.ServerSentEvents.Feed;
 import dev.holdfast.agent.monitoring.status.HttpRefusal;
+import dev.holdfast.agent.monitoring.status.HttpServerStatus;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(90)
 class ServerSentEventsTest {
     private final FakeFeed feed = new FakeFeed();
+    private final HttpServerStatus serverStatus = new HttpServerStatus();
     private final ServerSentEvents streams = new ServerSentEvents(feed);
     private final List<Socket> sockets = new ArrayList<>();
     private HttpApi api;
@@ -59,6 +61,7 @@ class ServerSentEventsTest {
                 List.of(),
                 new EmptyPages(),
                 streams,
+                serverStatus,
                 Duration.ofMillis(50),
                 () -> true);
         await().until(() -> api.address().isPresent());
@@ -130,7 +133,7 @@ class ServerSentEventsTest {
         feed.publish("\"" + "x".repeat(16 << 20) + "\"");
         openStream();
         await().atMost(Duration.ofSeconds(60))
-                .until(() -> streams.refusals().getOrDefault(HttpRefusal.SLOW_READER, 0L) == 1);
+                .until(() -> serverStatus.refusals().getOrDefault(HttpRefusal.SLOW_READER, 0L) == 1);
     }
 
     /** Takes 25 s, which is the lifetime of a stream. */
@@ -147,7 +150,7 @@ class ServerSentEventsTest {
             }
         }
         assertThat(last).as("the last chunk of the response").isEqualTo("0");
-        assertThat(streams.refusals()).isEmpty();
+        assertThat(serverStatus.refusals()).isEmpty();
     }
 
     private static final class EmptyPages implements Pages {

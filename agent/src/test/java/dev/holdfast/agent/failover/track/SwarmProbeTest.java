@@ -216,7 +216,7 @@ class SwarmProbeTest {
     private static final class TrackingHost implements AutoCloseable {
         private volatile boolean shouldNotPreempt;
         private final LatestSwarmSnapshot polls = new LatestSwarmSnapshot(() -> false, () -> shouldNotPreempt);
-        private final Trackers trackers = new Trackers((_, _) -> {}, polls, (_, _, _, _) -> {});
+        private final Trackers trackers = new Trackers(polls, (_, _, _, _) -> {});
 
         TrackingHost(SwarmTracking tracking) {
             TrackConfig track = new TrackConfig(List.of(), List.of(), List.of(), Optional.of(tracking));

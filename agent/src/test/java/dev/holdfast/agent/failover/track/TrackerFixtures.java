@@ -26,7 +26,9 @@ final class TrackerFixtures {
     /** Creates trackers that see no Swarm, and that store each instance's latest priority in the map. */
     static Trackers trackersPublishingTo(Map<String, EffectivePriority> priorities) {
         CheckListener ignoreChecks = (_, _, _, _) -> {};
-        return new Trackers(priorities::put, new LatestSwarmSnapshot(() -> false, () -> false), ignoreChecks);
+        Trackers trackers = new Trackers(new LatestSwarmSnapshot(() -> false, () -> false), ignoreChecks);
+        trackers.onPriorityChange(priorities::put);
+        return trackers;
     }
 
     /** Returns a configuration in which a failure of the tracker puts the instance into FAULT. */

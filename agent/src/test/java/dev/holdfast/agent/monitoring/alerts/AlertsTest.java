@@ -14,6 +14,10 @@ import dev.holdfast.config.AlertsConfig.Program;
 import dev.holdfast.config.AlertsConfig.Webhook;
 import dev.holdfast.config.script.Command;
 import dev.holdfast.config.script.UnsafeScriptPath.ScriptWritePolicy;
+import dev.holdfast.swarm.api.Peers;
+import dev.holdfast.swarm.core.peer.PeerReply;
+import dev.holdfast.swarm.core.peer.PeerRequest;
+import dev.holdfast.swarm.core.world.KnownPeers;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -155,8 +159,19 @@ class AlertsTest {
 
     @Test
     void keepsFailureUntilTheSameReceiverAcceptsAMessage(@TempDir Path tempDir) throws InterruptedException {
+        Peers noPeers = new Peers() {
+            @Override
+            public KnownPeers hosts() {
+                return KnownPeers.DISABLED;
+            }
+
+            @Override
+            public PeerReply ask(String agent, PeerRequest request, Duration timeout) {
+                throw new AssertionError("there are no peers to ask");
+            }
+        };
         try (Scheduler scheduler = new Scheduler()) {
-            Alerts alerts = new Alerts(new HistoryRecorder(tempDir, () -> "a", () -> null, scheduler), scheduler);
+            Alerts alerts = new Alerts(new HistoryRecorder(tempDir, () -> "a", noPeers, scheduler), scheduler);
             alerts.apply(
                     new AlertsConfig(Optional.of(webhook(Format.JSON)), Optional.of(shell("echo hush >&2; exit 7"))));
             // The command always fails. The webhook fails for the first message only.
