@@ -49,17 +49,14 @@ class StatusAndHealCommandsTest {
             {"result": "success", "progress": "complete", "host": "a", "detail": "Docker answered m1", "reason": "quorum-lost", "explanation": ""}""";
     private static final String OUTCOME_FAILED = """
             {"result": "failure", "detail": "Docker answered 500", "reason": "quorum-lost", "explanation": ""}""";
-    /** The state of the reconciler's repair rules: a rejoin is waiting for its grace period to end. */
-    private static final String MANAGERS = """
-            {"rules": [
-              {"name": "rejoin", "plan": "wait", "reason": "grace", "explanation": "two minutes",
-               "waitingUntil": "2020-01-01T00:02:00Z"}]}""";
     /** A Swarm without a leader, for which the agent would force a new cluster if its policy were not "observe". */
     private static final String SWARM = """
             {"enabled": true, "state": "NO_LEADER", "detail": "it says", "since": "2020-01-01T00:00:00Z", "master": true,
              "policy": "observe",
              "plan": "would-force", "reason": "quorum-lost", "explanation": "new cluster", "attempts": 1,
              "lastForce": {"at": "2020-01-01T00:00:00Z", "result": "failure"},
+             "repairs": [{"name": "rejoin", "plan": "wait", "reason": "grace", "explanation": "two minutes",
+                          "waitingUntil": "2020-01-01T00:02:00Z"}],
              "refusals": {"witness-unreachable": 2}, "managers": []}""";
 
     private static final String HOST_STATUS = """
@@ -67,8 +64,8 @@ class StatusAndHealCommandsTest {
               {"name": "VI_1", "state": "MASTER", "since": "2020-01-01T00:00:00Z", "reason": "r", "priority": 100,
                "effectivePriority": 90, "vrid": 51, "addresses": ["10.0.0.70/24"], "heldAddresses": ["10.0.0.70/24"]}]}""";
     private static final String HEAL_STATUS = """
-            {"node": "a", "swarm": %s, "repairs": %s}
-            """.formatted(SWARM, MANAGERS);
+            {"node": "a", "swarm": %s}
+            """.formatted(SWARM);
     /** This host "a" and its peer "b" are both MASTER, and a third host is unreachable. */
     private static final String CLUSTER_STATUS = """
             {"agents": [

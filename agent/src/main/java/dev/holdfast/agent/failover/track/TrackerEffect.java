@@ -1,5 +1,6 @@
 package dev.holdfast.agent.failover.track;
 
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import dev.holdfast.config.TrackConfig.TrackerReference;
 import dev.holdfast.vrrp.policy.EffectivePriority.TrackerState;
 import dev.holdfast.vrrp.policy.RiseFall;
@@ -12,7 +13,7 @@ import dev.holdfast.vrrp.policy.RiseFall;
  * @param points the amount that the tracker currently adds to the priority, before the sum is clamped to 1..254
  * @param fault whether this tracker keeps the instance in FAULT
  */
-public record TrackerEffect(TrackerStatus tracker, int weight, int points, boolean fault) {
+public record TrackerEffect(@JsonUnwrapped TrackerStatus tracker, int weight, int points, boolean fault) {
     /** Computes the effect. A tracker in state UNKNOWN has none. */
     static TrackerEffect of(TrackerReference tracked, TrackerStatus tracker) {
         if (tracker.state() == RiseFall.State.UNKNOWN) {

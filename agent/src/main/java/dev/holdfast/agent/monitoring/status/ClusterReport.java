@@ -7,6 +7,7 @@ import com.fasterxml.jackson.annotation.JsonProperty;
 import dev.holdfast.agent.runtime.text.Printable;
 import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.swarm.core.cluster.Excerpt;
+import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
@@ -157,6 +158,10 @@ public record ClusterReport(
         public boolean hostsNode(SwarmMembership.Node swarmNode) {
             return swarmNode.address().filter(addresses()::contains).isPresent()
                     || swarmNode.hostname().equals(Optional.of(name()));
+        }
+
+        public boolean hostsManager(Manager manager) {
+            return hostsNode(SwarmMembership.Node.of(manager));
         }
 
         /** Returns whether an operator has taken the host out of service. */

@@ -5,6 +5,7 @@ import static dev.holdfast.agent.runtime.text.TextFormat.lines;
 import static dev.holdfast.agent.runtime.text.TextFormat.prefixIfPresent;
 
 import dev.holdfast.agent.runtime.text.TextFormat;
+import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import java.time.Clock;
@@ -34,7 +35,7 @@ final class HealText {
         text.append("Policy: " + swarm.policy().label()
                 + (isManual ? " (a forced recovery waits for holdfast heal now)\n" : "\n"));
         text.append("Recovery decision: %s [%s]: %s\n"
-                .formatted(plan.plan().label().replace('-', ' '), plan.reasonLabel(), plan.explanation()));
+                .formatted(plan.plan().replace('-', ' '), plan.reasonLabel(), plan.explanation()));
         text.append(lineIfPresent(
                 "Waiting until: ",
                 plan.waitingUntil().filter(_ -> !isManual).map(time -> TextFormat.localTime(time, clock))));
@@ -42,16 +43,14 @@ final class HealText {
 
         text.append(lineIfPresent("Services: ", swarm.services().map(ServicesReport::text)));
         text.append(prefixIfPresent(
-                "Conditions for a forced recovery:\n", lines(swarm.force().conditions(), HealText::formatCondition)));
-        text.append("Forced recoveries: " + swarm.force().attempts() + " consecutive; "
-                + formatLastForce(swarm.force(), now) + "\n");
+                "Conditions for a forced recovery:\n", lines(swarm.conditions(), HealText::formatCondition)));
+        text.append("Forced recoveries: " + swarm.attempts() + " consecutive; " + formatLastForce(swarm, now) + "\n");
         text.append(lineIfPresent("Actions blocked since the agent started: ", TextFormat.counts(swarm.refusals())));
 
         swarm.membership().leader().ifPresent(leader -> text.append("Leader: " + leader + "\n"));
         text.append(lines(swarm.membership().managers(), manager -> "Manager: " + formatManager(manager)));
         SwarmOverview.faultTolerance(Stream.of(swarm)).ifPresent(spare -> text.append(formatFaultTolerance(spare)));
-        report.repairs()
-                .ifPresent(repairs -> text.append(prefixIfPresent("Repairs:\n", formatRulePlans(repairs, clock))));
+        text.append(prefixIfPresent("Repairs:\n", formatRulePlans(swarm, clock)));
 
         return text.toString();
     }
@@ -62,9 +61,9 @@ final class HealText {
     }
 
     /** Returns a line for each rule that acts, waits or refuses. */
-    private static String formatRulePlans(RepairReport repairs, Clock clock) {
+    private static String formatRulePlans(SwarmReport swarm, Clock clock) {
         StringBuilder text = new StringBuilder();
-        for (RepairReport.RuleStatus rule : repairs.rules()) {
+        for (SwarmReport.Repair rule : swarm.repairs()) {
             if (!rule.decision().isIdle()) {
                 text.append("  " + rule.name() + ": " + formatPlan(rule.decision()) + "\n");
                 rule.decision()
@@ -76,7 +75,7 @@ final class HealText {
     }
 
     private static String formatPlan(PlanReport plan) {
-        return plan.plan().label() + prefixIfPresent(", ", plan.explanation()) + " [" + plan.reasonLabel() + "]";
+        return plan.plan() + prefixIfPresent(", ", plan.explanation()) + " [" + plan.reasonLabel() + "]";
     }
 
     private static String formatStaleWarning(SwarmReport swarm, Instant now) {
@@ -87,22 +86,22 @@ final class HealText {
         return "  This may be out of date: Docker last responded " + formatAge(polledAt, now) + " ago.\n";
     }
 
-    private static String formatLastForce(ForceStatus force, Instant now) {
-        return force.lastForce()
+    private static String formatLastForce(SwarmReport swarm, Instant now) {
+        return swarm.lastForce()
                 .map(last -> "the last one was " + formatAge(last.at(), now) + " ago: "
                         + last.result().label())
                 .orElse("none on record");
     }
 
-    private static String formatCondition(ForceStatus.ConditionStatus condition) {
+    private static String formatCondition(SwarmReport.Condition condition) {
         String objection =
                 condition.objection().map(text -> " Currently: " + text).orElse("");
         return (condition.holds() ? "  yes  " : "  no   ") + condition.text() + objection;
     }
 
-    private static String formatManager(SwarmMembership.ManagerStatus manager) {
-        StringJoiner text = new StringJoiner(", ").add(manager.hostname().orElse(manager.id()));
-        manager.endpoint().ifPresent(text::add);
+    private static String formatManager(Manager manager) {
+        StringJoiner text = new StringJoiner(", ").add(manager.name());
+        manager.endpoint().ifPresent(endpoint -> text.add(endpoint.toString()));
         manager.reachability().ifPresent(reachability -> text.add(reachability.label()));
         return text.toString();
     }

@@ -23,7 +23,6 @@ import java.util.Optional;
  * @param version the version of Holdfast
  * @param problems the host's problems, with effects nested under their causes
  * @param swarm the Swarm from this host's point of view; empty if Swarm monitoring is off
- * @param repairs the routine repairs of self-healing; empty if Swarm monitoring is off
  * @param serviceList the Swarm's services; empty on a worker, and in a report to an agent that has not asked for them
  * @param alerts the delivery statistics of notifications; optional in a report from another host
  * @param settings the effective values of the cluster-wide settings
@@ -42,7 +41,6 @@ public record HostReport(
         @JsonDeserialize(using = ReportCodec.SwarmDeserializer.class)
         Optional<SwarmReport> swarm,
 
-        @JsonInclude(NON_ABSENT) Optional<RepairReport> repairs,
         @JsonInclude(NON_ABSENT) Optional<ServiceList> serviceList,
         PeersStatus peers,
         Optional<AlertStatus> alerts,
@@ -73,7 +71,6 @@ public record HostReport(
                 new Config(status.configuration().file()),
                 VrrpReport.of(status),
                 status.healing().map(SwarmReport::of),
-                status.healing().map(RepairReport::of),
                 status.healing()
                         .flatMap(healing -> ServiceList.of(healing.round().world(), problems)),
                 status.peers(),
@@ -94,7 +91,6 @@ public record HostReport(
                 config,
                 vrrp,
                 swarm,
-                repairs,
                 /* serviceList= */ Optional.empty(),
                 peers,
                 alerts,

@@ -184,7 +184,7 @@ public record HostRow(
         boolean manager = agent.swarm().filter(SwarmReport::isManager).isPresent()
                 || presence.views()
                         .flatMap(swarm -> swarm.membership().managers().stream())
-                        .anyMatch(listed -> agent.hostsNode(listed.toNode()));
+                        .anyMatch(agent::hostsManager);
         return manager ? Optional.of(Role.MANAGER) : Optional.empty();
     }
 
@@ -194,12 +194,10 @@ public record HostRow(
             return Optional.empty();
         }
         // Only the recovering manager knows the holds of its recovery, so all reports are searched.
-        String reason = presence.reports()
-                .flatMap(report -> report.repairs().stream())
-                .flatMap(repairs -> repairs.holds().stream())
-                .filter(hold -> hold.node().equals(node.hostname().orElse(node.id())))
-                .map(RepairReport.HoldStatus::reason)
-                // A node can have several holds. Their reasons are declared with the most urgent first.
+        String reason = presence.views()
+                .flatMap(swarm -> swarm.membership().nodes().stream())
+                .filter(listed -> listed.id().equals(node.id()))
+                .flatMap(listed -> listed.holdReason().stream())
                 .min(Comparator.naturalOrder())
                 .map(cause -> switch (cause) {
                     case RECOVERING -> " for the quorum recovery";

@@ -7,9 +7,12 @@ import static dev.holdfast.agent.runtime.text.TextFormat.prefixIfPresent;
 import static dev.holdfast.agent.runtime.text.TextFormat.table;
 
 import dev.holdfast.agent.cluster.peers.PeersStatus;
+import dev.holdfast.agent.failover.track.TrackerEffect;
+import dev.holdfast.agent.failover.track.TrackerStatus;
 import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.swarm.core.address.ServiceAddress;
 import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.vrrp.engine.status.EngineStatus.GroupStatus;
 import java.time.Clock;
 import java.util.List;
 import java.util.stream.Stream;
@@ -95,7 +98,7 @@ public final class HostStatusText {
                         .orElse(EMPTY_CELL));
     }
 
-    private static List<String> groupRow(VrrpReport.SyncGroup group, Clock clock) {
+    private static List<String> groupRow(GroupStatus group, Clock clock) {
         return List.of(
                 group.name(),
                 group.state().name(),
@@ -111,7 +114,8 @@ public final class HostStatusText {
         text.append(lineIfPresent(
                 "  advertisements rejected since the agent started: ",
                 counts(instance.advertisements().rejected())));
-        for (InstanceReport.Tracker tracker : instance.trackers()) {
+        for (TrackerEffect effect : instance.trackers()) {
+            TrackerStatus tracker = effect.tracker();
             text.append("  " + tracker.kind().label() + " " + tracker.name() + ": " + tracker.state()
                     + TextFormat.parenthesized(tracker.detail()) + "\n");
         }

@@ -8,15 +8,12 @@ import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.typesafe.config.Config;
 import dev.holdfast.agent.failover.track.TrackerEffect;
-import dev.holdfast.agent.failover.track.TrackerStatus;
-import dev.holdfast.config.TrackerKind;
 import dev.holdfast.swarm.core.reason.LabeledEnum;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.Transport;
 import dev.holdfast.vrrp.engine.status.InstanceStatus;
 import dev.holdfast.vrrp.engine.status.VipConflict;
 import dev.holdfast.vrrp.fsm.VrrpState;
-import dev.holdfast.vrrp.policy.RiseFall;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
@@ -48,7 +45,7 @@ public record InstanceReport(
         List<String> faults,
         @JsonUnwrapped Advertisements advertisements,
         Map<VrrpState, Long> transitions,
-        List<Tracker> trackers) {
+        List<TrackerEffect> trackers) {
 
     /**
      * The configured protocol parameters.
@@ -98,13 +95,13 @@ public record InstanceReport(
             List<String> addresses,
             List<String> excludedAddresses,
             List<String> heldAddresses,
-            List<Conflict> vipConflicts) {
+            List<VipConflict> vipConflicts) {
         static VirtualAddresses of(InstanceStatus vrrp) {
             return new VirtualAddresses(
                     toStrings(vrrp.spec().addresses()),
                     toStrings(vrrp.spec().excludedAddresses()),
                     toStrings(vrrp.heldAddresses()),
-                    vrrp.conflicts().stream().map(Conflict::of).toList());
+                    vrrp.conflicts());
         }
 
         private static List<String> toStrings(Collection<?> addresses) {
@@ -138,41 +135,6 @@ public record InstanceReport(
     /** The address and the advertised priority of a MASTER. */
     public record Master(String address, int priority) {}
 
-    /** Another device, identified by its MAC address, that also uses one of the VIPs. */
-    public record Conflict(String address, String mac, Instant since) {
-        static Conflict of(VipConflict conflict) {
-            return new Conflict(conflict.address().toString(), conflict.mac(), conflict.since());
-        }
-    }
-
-    /**
-     * A health check and its effect on the instance.
-     *
-     * @param weight the configured weight
-     * @param points the amount that the tracker currently adds to the priority; may be negative
-     * @param fault whether the tracker currently keeps the instance in FAULT
-     */
-    public record Tracker(
-            String name,
-            TrackerKind kind,
-            RiseFall.State state,
-            Optional<String> detail,
-            int weight,
-            int points,
-            boolean fault) {
-        static Tracker of(TrackerEffect effect) {
-            TrackerStatus tracker = effect.tracker();
-            return new Tracker(
-                    tracker.name(),
-                    tracker.kind(),
-                    tracker.state(),
-                    tracker.detail(),
-                    effect.weight(),
-                    effect.points(),
-                    effect.fault());
-        }
-    }
-
     static InstanceReport of(AgentSnapshot.Instance instance) {
         InstanceStatus vrrp = instance.vrrp();
         return new InstanceReport(
@@ -187,6 +149,6 @@ public record InstanceReport(
                 vrrp.faults(),
                 Advertisements.of(vrrp),
                 vrrp.transitions(),
-                instance.trackers().stream().map(Tracker::of).toList());
+                instance.trackers());
     }
 }

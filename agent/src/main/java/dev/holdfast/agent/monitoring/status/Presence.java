@@ -4,6 +4,7 @@ import dev.holdfast.agent.cluster.peers.PeersStatus;
 import dev.holdfast.agent.monitoring.status.ClusterReport.Agent;
 import dev.holdfast.agent.monitoring.status.ClusterReport.UnreachableReason;
 import dev.holdfast.agent.runtime.text.TextFormat;
+import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.Quorum;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.RecoveryPolicy;
@@ -140,10 +141,10 @@ public record Presence(List<Agent> agents, Instant now) {
 
     /** Returns whether this host is in the minority, and its link is down or none of its witnesses responds. */
     public boolean isIsolated() {
-        List<ForceStatus.WitnessStatus> witnesses =
-                views().flatMap(swarm -> swarm.force().witnesses().stream()).toList();
+        List<SwarmReport.WitnessProbe> witnesses =
+                views().flatMap(swarm -> swarm.witnesses().stream()).toList();
         boolean witnessesSilent =
-                !witnesses.isEmpty() && witnesses.stream().noneMatch(ForceStatus.WitnessStatus::answers);
+                !witnesses.isEmpty() && witnesses.stream().noneMatch(SwarmReport.WitnessProbe::answers);
         boolean linkDown = self().status().filter(HostReport::linkDown).isPresent();
         return (linkDown || witnessesSilent) && isMinority();
     }
@@ -166,13 +167,13 @@ public record Presence(List<Agent> agents, Instant now) {
                         .anyMatch(managers -> !managers.isEmpty()
                                 && managers.stream()
                                         .allMatch(manager ->
-                                                down().stream().anyMatch(agent -> agent.hostsNode(manager.toNode()))));
+                                                down().stream().anyMatch(agent -> agent.hostsManager(manager))));
     }
 
     /** Counts the managers whose host is not silent. */
-    private int countRemaining(List<SwarmMembership.ManagerStatus> managers) {
+    private int countRemaining(List<Manager> managers) {
         return (int) managers.stream()
-                .filter(manager -> silent().noneMatch(agent -> agent.hostsNode(manager.toNode())))
+                .filter(manager -> silent().noneMatch(agent -> agent.hostsManager(manager)))
                 .count();
     }
 

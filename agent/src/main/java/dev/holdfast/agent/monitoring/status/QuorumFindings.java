@@ -3,6 +3,7 @@ package dev.holdfast.agent.monitoring.status;
 import dev.holdfast.agent.monitoring.status.ClusterReport.Agent;
 import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.swarm.core.cluster.Excerpt;
+import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.finding.Advice;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
@@ -75,12 +76,11 @@ final class QuorumFindings {
 
     /** Returns the hosts whose failure can cost the Swarm its leader, or all hosts if the managers are unknown. */
     private static List<String> findManagerHosts(Presence presence) {
-        List<SwarmMembership.ManagerStatus> managers = presence.views()
+        List<Manager> managers = presence.views()
                 .flatMap(swarm -> swarm.membership().managers().stream())
                 .toList();
         return presence.agents().stream()
-                .filter(agent ->
-                        managers.isEmpty() || managers.stream().anyMatch(manager -> agent.hostsNode(manager.toNode())))
+                .filter(agent -> managers.isEmpty() || managers.stream().anyMatch(agent::hostsManager))
                 .map(Agent::name)
                 .toList();
     }
@@ -162,12 +162,12 @@ final class QuorumFindings {
             return " Holdfast will not recover it, because the policy is observe.";
         }
         PlanReport plan = swarm.forcePlan();
-        if (plan.plan().runs(Action.FORCE)) {
+        if (plan.runs(Action.FORCE)) {
             return " " + responsible.name()
                     + " is now forcing a new cluster, which restarts Docker and the containers on that host.";
         }
         return plan.waitingUntil()
-                .filter(_ -> plan.plan().type() == PlanKind.Type.WAIT && !swarm.isUndecided())
+                .filter(_ -> plan.isWait() && !swarm.isUndecided())
                 .map(until ->
                         TextFormat.roughDuration(now.until(until).toSeconds() - responsible.clockSkewSeconds() + 1))
                 .map(time -> " Holdfast will wait up to " + time + " more" + describeWait(plan))

@@ -5,12 +5,13 @@ import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.NodeRole;
 import dev.holdfast.swarm.core.cluster.NodeState;
-import dev.holdfast.swarm.core.cluster.Quorum;
-import dev.holdfast.swarm.core.cluster.Reachability;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.peer.StateVersion;
+import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.recovery.NodeHolds;
 import dev.holdfast.swarm.core.world.World;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -29,7 +30,7 @@ public record SwarmMembership(
         Optional<String> nodeId,
         Optional<String> clusterId,
         StateVersion stateVersion,
-        List<ManagerStatus> managers,
+        List<Manager> managers,
         List<Node> nodes,
         Optional<String> leader) {
     private static final int MAX_NODES = 100;
@@ -40,6 +41,7 @@ public record SwarmMembership(
      * @param ready whether the leader receives its heartbeats
      * @param availability the availability in effect, whether an operator or Holdfast has set it
      * @param onHold whether Holdfast has paused or drained the node
+     * @param holdReason the most urgent reason that the reporting host sees for pausing or draining the node now
      */
     public record Node(
             String id,
@@ -49,14 +51,24 @@ public record SwarmMembership(
             Optional<NodeState> state,
             Optional<NodeRole> role,
             Optional<Availability> availability,
-            boolean onHold) {
+            boolean onHold,
+            Optional<Reason> holdReason) {
 
-        /** Creates a node of which only the identity and the reachability are known. */
-        public Node(String id, Optional<String> hostname, Optional<String> address, boolean ready) {
-            this(id, hostname, address, ready, Optional.empty(), Optional.empty(), Optional.empty(), false);
+        /** Returns a manager's node, of which only the identity and the reachability are known. */
+        static Node of(Manager manager) {
+            return new Node(
+                    manager.id(),
+                    manager.hostname(),
+                    manager.endpoint().map(Endpoint::host),
+                    manager.isReachable(),
+                    /* state= */ Optional.empty(),
+                    /* role= */ Optional.empty(),
+                    /* availability= */ Optional.empty(),
+                    /* onHold= */ false,
+                    /* holdReason= */ Optional.empty());
         }
 
-        static Node of(SwarmNode node) {
+        static Node of(SwarmNode node, World world) {
             // SwarmNode.availability() is only the operator's choice, so add Holdfast's pause or drain to it.
             Availability unlessDrained = node.isPausedByHoldfast() ? Availability.PAUSE : node.availability();
             return new Node(
@@ -67,55 +79,25 @@ public record SwarmMembership(
                     Optional.of(node.state()),
                     Optional.of(node.role()),
                     Optional.of(node.isDrained() ? Availability.DRAIN : unlessDrained),
-                    node.isCordoned());
-        }
-    }
-
-    /** The serializable form of a {@link Manager}, with its Raft endpoint as {@code host:port}. */
-    public record ManagerStatus(
-            String id,
-            Optional<String> hostname,
-            Optional<String> endpoint,
-            Optional<Reachability> reachability,
-            boolean leader) {
-        static ManagerStatus of(Manager manager) {
-            return new ManagerStatus(
-                    manager.id(),
-                    manager.hostname(),
-                    manager.endpoint().map(Endpoint::toString),
-                    manager.reachability(),
-                    manager.leader());
-        }
-
-        public Manager toManager() {
-            return new Manager(
-                    id,
-                    hostname,
-                    endpoint.flatMap(text -> Endpoint.parse(text, Endpoint.SWARM_PORT)),
-                    reachability,
-                    leader);
-        }
-
-        Node toNode() {
-            return new Node(id, hostname, toManager().endpoint().map(Endpoint::host), isReachable());
-        }
-
-        boolean isReachable() {
-            return reachability.equals(Optional.of(Reachability.REACHABLE));
+                    node.isCordoned(),
+                    // The reasons are declared with the most urgent first.
+                    NodeHolds.of(node, world).stream()
+                            .map(hold -> hold.reason().reason())
+                            .min(Comparator.naturalOrder()));
         }
     }
 
     static SwarmMembership of(World world) {
         Optional<SwarmSnapshot> snapshot = world.docker().snapshot();
-        List<Node> nodes = snapshot.map(SwarmSnapshot::nodes).orElse(List.of()).stream()
+        List<Node> nodes = world.nodes().stream()
                 .limit(MAX_NODES)
-                .map(Node::of)
+                .map(node -> Node.of(node, world))
                 .toList();
         return new SwarmMembership(
                 snapshot.flatMap(SwarmSnapshot::nodeId),
                 world.clusterId(),
                 world.stateVersion(),
-                world.managers().stream().map(ManagerStatus::of).toList(),
+                world.managers(),
                 nodes,
                 snapshot.flatMap(SwarmSnapshot::leader).map(Manager::displayName));
     }
@@ -137,16 +119,11 @@ public record SwarmMembership(
                 .isPresent();
     }
 
-    Quorum quorum() {
-        long reachable = managers.stream().filter(ManagerStatus::isReachable).count();
-        return new Quorum(managers.size(), (int) reachable);
-    }
-
     /**
      * Returns the managers, followed by all nodes. The managers are included separately because Docker lists no nodes
      * without a leader, and because the node list is truncated.
      */
     public Stream<Node> knownNodes() {
-        return Stream.concat(managers.stream().map(ManagerStatus::toNode), nodes.stream());
+        return Stream.concat(managers.stream().map(Node::of), nodes.stream());
     }
 }

@@ -106,8 +106,7 @@ public record SwarmOverview(
         return reports.map(SwarmReport::membership)
                 .filter(membership -> membership.leader().isPresent()
                         && !membership.managers().isEmpty())
-                .map(SwarmMembership::quorum)
-                .map(Quorum::spareVotes)
+                .map(membership -> Quorum.ofReachable(membership.managers()).spareVotes())
                 .min(Integer::compare)
                 .map(spare -> Math.max(0, spare));
     }
@@ -168,9 +167,6 @@ public record SwarmOverview(
     }
 
     private static Optional<RecoveryProgress> recoveryOf(Agent agent) {
-        return agent.status()
-                .flatMap(HostReport::repairs)
-                .flatMap(RepairReport::recovery)
-                .filter(progress -> progress.phase() != Phase.DONE);
+        return agent.swarm().flatMap(SwarmReport::recovery).filter(progress -> progress.phase() != Phase.DONE);
     }
 }

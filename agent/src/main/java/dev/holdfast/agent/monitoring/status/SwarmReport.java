@@ -9,20 +9,31 @@ import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.RecoveryPolicy;
+import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.core.data.Outage;
 import dev.holdfast.swarm.core.finding.Advice;
+import dev.holdfast.swarm.core.force.ForceAttempts;
+import dev.holdfast.swarm.core.force.ForceConditions;
+import dev.holdfast.swarm.core.gate.Round;
+import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.recovery.RecoveryProgress;
 import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.services.ServiceHealth;
 import dev.holdfast.swarm.core.world.DockerState;
+import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.World;
+import java.net.InetAddress;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The state of the Swarm and of self-healing from one host's point of view, taken from the latest reconciliation round.
@@ -31,8 +42,15 @@ import java.util.stream.Collectors;
  * @param enabled always true; {@link ReportCodec} writes false in place of a missing report
  * @param master whether the host is a VRRP MASTER, and so responsible for a quorum recovery
  * @param forcePlan the current decision on whether to force a new cluster
- * @param services the state of the services, if this host can assess it
+ * @param conditions the preconditions of a forced recovery; listed only while this host is responsible for a leaderless
+ *     Swarm
+ * @param attempts the number of consecutive forced recoveries, which determines the backoff
+ * @param lastForce the latest forced recovery by Holdfast on this host, including those before a restart
+ * @param witnesses the latest probe result of each witness
+ * @param recovery the progress of this host's current or recent quorum recovery
+ * @param repairs the current decisions of all other rules, such as rejoining the Swarm or restarting Docker
  * @param refusals how often the reconciler has refused to act since the agent started, by the label of the reason
+ * @param services the state of the services, if this host can assess it
  */
 public record SwarmReport(
         boolean enabled,
@@ -40,10 +58,14 @@ public record SwarmReport(
         RecoveryPolicy policy,
         boolean master,
         @JsonUnwrapped PlanReport forcePlan,
-        @JsonUnwrapped ForceStatus force,
-        @JsonInclude(NON_ABSENT) Optional<ServicesReport> services,
-
+        List<Condition> conditions,
+        int attempts,
+        Optional<LastForce> lastForce,
+        List<WitnessProbe> witnesses,
+        Optional<RecoveryProgress> recovery,
+        List<Repair> repairs,
         Map<String, Long> refusals,
+        @JsonInclude(NON_ABSENT) Optional<ServicesReport> services,
         @JsonUnwrapped SwarmMembership membership) {
 
     /** A view that is this old is stale. This is longer than an idle agent's interval between two polls of Docker. */
@@ -87,11 +109,55 @@ public record SwarmReport(
         }
     }
 
+    /** A precondition of a forced recovery. If it does not hold, {@code objection} explains why. */
+    public record Condition(boolean holds, String text, Optional<String> objection) {
+        static Condition of(ForceConditions.Evaluation evaluation) {
+            Optional<String> objection = evaluation.objection().map(Plan::explanation);
+            return new Condition(objection.isEmpty(), evaluation.description(), objection);
+        }
+    }
+
+    /** When a forced recovery ended, and with which result. */
+    public record LastForce(Instant at, Result result) {}
+
+    /**
+     * The probe of a witness: a reference host, such as the gateway, whose response proves that this host is not
+     * isolated.
+     *
+     * @param address the probed address; empty if it could not be determined
+     */
+    public record WitnessProbe(String name, Optional<String> address, boolean answers) {
+        static WitnessProbe of(Witness.ProbeResult probe) {
+            return new WitnessProbe(
+                    probe.witness().toString(),
+                    probe.address().map(InetAddress::getHostAddress),
+                    probe.outcome() == Witness.Outcome.ANSWERED);
+        }
+    }
+
+    /** The label of one of the {@link Rules}, and its current decision. */
+    public record Repair(String name, @JsonUnwrapped PlanReport decision) {}
+
     static SwarmReport of(HealerStatus healing) {
-        World world = healing.round().world();
-        Plan forcePlan = healing.round().plan(Rules.FORCE);
+        Round round = healing.round();
+        World world = round.world();
+        Plan forcePlan = round.plan(Rules.FORCE);
         boolean responsibleForLostQuorum =
                 world.docker().is(SwarmState.NO_LEADER) && forcePlan.reason() != Reason.NOT_MASTER;
+        List<Condition> conditions = responsibleForLostQuorum
+                ? ForceConditions.evaluateAll(world).stream().map(Condition::of).toList()
+                : List.of();
+        Optional<LastForce> lastForce = world.history()
+                .lastExecuted(Action.FORCE)
+                .map(entry -> new LastForce(entry.endedAt().wall(), entry.result()));
+        List<WitnessProbe> witnesses = world.config().heal().effectiveWitnesses().stream()
+                .flatMap(witness -> world.result(new Query.ProbeWitness(witness)).stream())
+                .map(WitnessProbe::of)
+                .toList();
+        List<Repair> repairs = Stream.of(Rules.values())
+                .filter(rule -> rule != Rules.FORCE)
+                .map(rule -> new Repair(rule.label(), PlanReport.of(round.plan(rule))))
+                .toList();
         Optional<ServicesReport> services = ServiceHealth.of(world).map(ServicesReport::of);
         // ServiceHealth is unknown without a leader, so report the services that the outage has affected instead.
         if (services.isEmpty() && responsibleForLostQuorum) {
@@ -105,9 +171,14 @@ public record SwarmReport(
                 world.config().heal().policy(),
                 world.responsibilities().isMaster(),
                 PlanReport.of(forcePlan),
-                ForceStatus.of(healing, responsibleForLostQuorum),
-                services,
+                conditions,
+                ForceAttempts.countConsecutive(world),
+                lastForce,
+                witnesses,
+                round.recovery(),
+                repairs,
                 refusals.keySet().stream().collect(Collectors.toMap(Reason::label, refusals::get)),
+                services,
                 SwarmMembership.of(world));
     }
 
@@ -117,7 +188,7 @@ public record SwarmReport(
     public boolean isResponsible() {
         // A report lists the conditions of a forced recovery only while its host is in charge of a leaderless Swarm.
         // That is how a manager that is not MASTER shows that the recovery was delegated to it.
-        boolean inChargeOfLostQuorum = !force.conditions().isEmpty();
+        boolean inChargeOfLostQuorum = !conditions.isEmpty();
         return master || inChargeOfLostQuorum;
     }
 
@@ -180,6 +251,6 @@ public record SwarmReport(
                         .reason()
                         .filter(REASONS_IRRELEVANT_TO_OPERATOR::contains)
                         .isPresent();
-        return forcePlan.plan().type() == PlanKind.Type.REFUSE && !irrelevantToOperator;
+        return forcePlan.isRefusal() && !irrelevantToOperator;
     }
 }

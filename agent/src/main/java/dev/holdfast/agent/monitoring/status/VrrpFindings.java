@@ -1,5 +1,6 @@
 package dev.holdfast.agent.monitoring.status;
 
+import dev.holdfast.agent.failover.track.TrackerEffect;
 import dev.holdfast.agent.monitoring.status.AddressGroup.Member;
 import dev.holdfast.agent.monitoring.status.ClusterReport.Agent;
 import dev.holdfast.agent.monitoring.status.ClusterReport.UnreachableReason;
@@ -279,8 +280,8 @@ final class VrrpFindings {
         return new PriorityRange(
                 member.instance().config().priority(),
                 member.instance().trackers().stream()
-                        .filter(tracker -> tracker.kind() != TrackerKind.SWARM)
-                        .map(InstanceReport.Tracker::weight)
+                        .filter(effect -> effect.tracker().kind() != TrackerKind.SWARM)
+                        .map(TrackerEffect::weight)
                         .toList());
     }
 

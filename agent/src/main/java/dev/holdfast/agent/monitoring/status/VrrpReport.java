@@ -1,7 +1,7 @@
 package dev.holdfast.agent.monitoring.status;
 
 import dev.holdfast.swarm.core.address.ServiceAddress;
-import dev.holdfast.vrrp.fsm.VrrpState;
+import dev.holdfast.vrrp.engine.status.EngineStatus.GroupStatus;
 import dev.holdfast.vrrp.wire.RejectReason;
 import java.time.Instant;
 import java.util.HashMap;
@@ -14,30 +14,29 @@ import java.util.stream.Collectors;
  * The VRRP part of a {@link HostReport}.
  *
  * @param instances the configured instances, in the order of the configuration
+ * @param groups the sync groups
  * @param serviceAddresses the VIPs that follow the containers of a Swarm service
  * @param startsAt the end of the startup delay, while that delay keeps all instances passive
  * @param strayRejects the numbers of rejected packets that belong to no instance, by interface and reason
  */
 public record VrrpReport(
         List<InstanceReport> instances,
-        List<SyncGroup> groups,
+        List<GroupStatus> groups,
         List<ServiceAddress> serviceAddresses,
         Optional<Instant> startsAt,
         Map<String, Map<String, Long>> strayRejects) {
 
-    /** A group of instances, named in {@code members}, that change their state together. */
-    public record SyncGroup(String name, VrrpState state, Instant since, List<String> members) {}
-
     static VrrpReport of(AgentSnapshot status) {
         List<InstanceReport> instances =
                 status.instances().stream().map(InstanceReport::of).toList();
-        List<SyncGroup> groups = status.vrrp().groups().stream()
-                .map(group -> new SyncGroup(group.name(), group.state(), group.since(), group.members()))
-                .toList();
         Map<String, Map<String, Long>> strayRejects = new HashMap<>();
         status.strayRejects().forEach((interfaceName, counts) -> strayRejects.put(interfaceName, byLabel(counts)));
         return new VrrpReport(
-                instances, groups, status.serviceAddresses(), status.vrrp().startsAt(), strayRejects);
+                instances,
+                status.vrrp().groups(),
+                status.serviceAddresses(),
+                status.vrrp().startsAt(),
+                strayRejects);
     }
 
     static Map<String, Long> byLabel(Map<RejectReason, Long> counts) {

@@ -1,10 +1,11 @@
 package dev.holdfast.agent.monitoring.whatif;
 
+import dev.holdfast.agent.failover.track.TrackerEffect;
 import dev.holdfast.agent.monitoring.status.AddressGroup;
 import dev.holdfast.agent.monitoring.status.AddressGroup.Member;
-import dev.holdfast.agent.monitoring.status.VrrpReport;
 import dev.holdfast.config.TrackerKind;
 import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.vrrp.engine.status.EngineStatus.GroupStatus;
 import dev.holdfast.vrrp.fsm.RouterSettings;
 import dev.holdfast.vrrp.fsm.TimerMath;
 import dev.holdfast.vrrp.fsm.VrrpState;
@@ -157,7 +158,7 @@ public record AddressForecast(List<String> addresses, List<String> holders, long
     private static boolean recoversWithoutLeader(Member member, SimulatedLoss loss) {
         boolean onlySwarmTrackerFails = member.instance().faults().size() == 1
                 && member.instance().trackers().stream()
-                        .anyMatch(tracker -> tracker.fault() && tracker.kind() == TrackerKind.SWARM);
+                        .anyMatch(effect -> effect.fault() && effect.tracker().kind() == TrackerKind.SWARM);
         boolean isWorkingManager = member.agent()
                 .swarm()
                 .filter(swarm -> swarm.is(SwarmState.HAS_LEADER))
@@ -184,7 +185,7 @@ public record AddressForecast(List<String> addresses, List<String> holders, long
         Set<String> names = new HashSet<>(Set.of(member.instance().name()));
         member.agent().status().stream()
                 .flatMap(host -> host.vrrp().groups().stream())
-                .map(VrrpReport.SyncGroup::members)
+                .map(GroupStatus::members)
                 .filter(group -> group.contains(member.instance().name()))
                 .forEach(names::addAll);
         return member.agent().instances().stream()
@@ -205,10 +206,10 @@ public record AddressForecast(List<String> addresses, List<String> holders, long
     /** Returns the weights of the tracked interfaces that would go down. */
     private static IntStream lostWeights(Member member, SimulatedLoss loss) {
         return member.instance().trackers().stream()
-                .filter(tracker -> tracker.kind() == TrackerKind.INTERFACE
-                        && tracker.state() == RiseFall.State.UP
-                        && loss.isInterfaceLost(member.agent(), tracker.name()))
-                .mapToInt(tracker -> tracker.weight());
+                .filter(effect -> effect.tracker().kind() == TrackerKind.INTERFACE
+                        && effect.tracker().state() == RiseFall.State.UP
+                        && loss.isInterfaceLost(member.agent(), effect.tracker().name()))
+                .mapToInt(TrackerEffect::weight);
     }
 
     /**

@@ -1,8 +1,8 @@
 package dev.holdfast.agent.monitoring.whatif;
 
 import dev.holdfast.agent.monitoring.status.ClusterReport;
-import dev.holdfast.agent.monitoring.status.ForceStatus;
 import dev.holdfast.agent.monitoring.status.SwarmMembership;
+import dev.holdfast.agent.monitoring.status.SwarmReport;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.Placements;
 import dev.holdfast.swarm.core.peer.HypotheticalLoss;
@@ -101,7 +101,7 @@ final class SimulatedLoss {
         return new HypotheticalLoss(
                 filterLost(nodes.stream().map(SwarmMembership.Node::id)),
                 filterLost(cluster.agents().stream().map(ClusterReport.Agent::name)),
-                filterLost(witnesses(cluster).map(ForceStatus.WitnessStatus::name)),
+                filterLost(witnesses(cluster).map(SwarmReport.WitnessProbe::name)),
                 nodes.stream()
                         .filter(node ->
                                 node.address().filter(this::isOnLostNetwork).isPresent())
@@ -114,8 +114,8 @@ final class SimulatedLoss {
         return candidates.filter(this::isLost).collect(Collectors.toSet());
     }
 
-    private static Stream<ForceStatus.WitnessStatus> witnesses(ClusterReport cluster) {
-        return cluster.presence().views().flatMap(swarm -> swarm.force().witnesses().stream());
+    private static Stream<SwarmReport.WitnessProbe> witnesses(ClusterReport cluster) {
+        return cluster.presence().views().flatMap(swarm -> swarm.witnesses().stream());
     }
 
     private static Map<String, List<String>> interfaces(ClusterReport.Agent agent) {

@@ -1,7 +1,6 @@
 package dev.holdfast.agent.monitoring.whatif;
 
 import dev.holdfast.agent.monitoring.status.ClusterReport;
-import dev.holdfast.agent.monitoring.status.SwarmMembership;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.Quorum;
@@ -50,7 +49,6 @@ public record SwarmForecast(boolean keepsQuorum, int managers, int left, String 
                 .filter(swarm -> swarm.is(SwarmState.HAS_LEADER))
                 .limit(1)
                 .flatMap(swarm -> swarm.membership().managers().stream())
-                .map(SwarmMembership.ManagerStatus::toManager)
                 .toList();
     }
 

@@ -148,7 +148,7 @@ public record WhatIf(
             }
             if (agent.instances().stream()
                     .flatMap(instance -> instance.trackers().stream())
-                    .anyMatch(tracker -> tracker.kind() != TrackerKind.INTERFACE)) {
+                    .anyMatch(effect -> effect.tracker().kind() != TrackerKind.INTERFACE)) {
                 notes.add("This forecast assumes that the results of tracked scripts and health checks do not change.");
             }
         }

@@ -28,6 +28,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import com.fasterxml.jackson.datatype.jdk8.Jdk8Module;
 import dev.holdfast.config.TrackerKind;
+import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.reason.LabeledEnum;
@@ -35,6 +36,7 @@ import dev.holdfast.swarm.core.recovery.Recovery;
 import dev.holdfast.swarm.core.recovery.RecoveryProgress;
 import dev.holdfast.swarm.host.EnumDefaults;
 import dev.holdfast.vrrp.fsm.VrrpState;
+import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.policy.RiseFall;
 import java.io.IOException;
 import java.time.DateTimeException;
@@ -74,6 +76,8 @@ public final class JsonCodec {
                     Recovery.Phase.DONE,
                     RecoveryProgress.State.NORMAL))
             .addModule(convert(Instant.class, String.class, Instant::toString, JsonCodec::parseInstant))
+            .addModule(convert(IpAddress.class, String.class, IpAddress::toString, IpAddress::parse))
+            .addModule(convert(Endpoint.class, String.class, Endpoint::toString, JsonCodec::parseEndpoint))
             .addModule(convert(Duration.class, Long.class, Duration::toMillis, Duration::ofMillis))
             .addModule(convert(Finding.class, Problem.class, Problem::of, Problem::finding))
             .build();
@@ -147,6 +151,11 @@ public final class JsonCodec {
             throw new DateTimeException("out of range");
         }
         return time;
+    }
+
+    private static Endpoint parseEndpoint(String text) {
+        return Endpoint.parse(text, Endpoint.SWARM_PORT)
+                .orElseThrow(() -> new IllegalArgumentException("expected HOST:PORT"));
     }
 
     /** Returns a module that represents a type in JSON by converting it to and from another type. */

@@ -34,7 +34,7 @@ class HealTextTest {
                 {"enabled": true, "plan": "new-action", "reason": "new-reason", "explanation": "something new"}""");
 
         assertThat(HealText.formatStatus(report, Clock.systemUTC()))
-                .contains("Recovery decision: unknown [unknown]: something new");
+                .contains("Recovery decision: new action [unknown]: something new");
     }
 
     private static HostReport reportOf(String swarmJson) {

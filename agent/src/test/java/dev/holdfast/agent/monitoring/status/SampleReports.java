@@ -2,10 +2,14 @@ package dev.holdfast.agent.monitoring.status;
 
 import dev.holdfast.agent.cluster.SettingStatus;
 import dev.holdfast.agent.cluster.peers.PeersStatus;
+import dev.holdfast.agent.failover.track.TrackerEffect;
+import dev.holdfast.agent.failover.track.TrackerStatus;
 import dev.holdfast.config.TrackerKind;
 import dev.holdfast.swarm.core.address.ServiceAddress;
 import dev.holdfast.swarm.core.cluster.Availability;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
+import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.NodeRole;
 import dev.holdfast.swarm.core.cluster.NodeState;
 import dev.holdfast.swarm.core.cluster.Reachability;
@@ -19,7 +23,10 @@ import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.recovery.Recovery;
 import dev.holdfast.swarm.core.recovery.RecoveryProgress;
+import dev.holdfast.vrrp.engine.status.EngineStatus.GroupStatus;
+import dev.holdfast.vrrp.engine.status.VipConflict;
 import dev.holdfast.vrrp.fsm.VrrpState;
+import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.policy.RiseFall;
 import java.time.Instant;
 import java.util.List;
@@ -33,8 +40,6 @@ import java.util.Optional;
 final class SampleReports {
     static final Instant TIME = Instant.parse("2026-03-01T12:00:00Z");
 
-    private static final Map<Result, Long> RESULTS = Map.of(Result.SUCCESS, 2L, Result.FAILURE, 1L);
-
     private SampleReports() {}
 
     static HostReport fullHost() {
@@ -45,7 +50,6 @@ final class SampleReports {
                 new HostReport.Config("/etc/holdfast/holdfast.conf"),
                 vrrp(),
                 Optional.of(swarm()),
-                Optional.of(repairs()),
                 Optional.of(serviceList()),
                 peers(),
                 Optional.of(new AlertStatus(
@@ -114,7 +118,7 @@ final class SampleReports {
     private static VrrpReport vrrp() {
         return new VrrpReport(
                 List.of(instance()),
-                List.of(new VrrpReport.SyncGroup("G1", VrrpState.MASTER, TIME, List.of("VI_1"))),
+                List.of(new GroupStatus("G1", List.of("VI_1"), VrrpState.MASTER, TIME)),
                 List.of(new ServiceAddress(
                         "10.0.0.53", Optional.of("dns"), List.of("cube01"), List.of("cube01", "cube02"))),
                 Optional.of(TIME),
@@ -138,15 +142,17 @@ final class SampleReports {
                 List.of("10.0.0.70/24"),
                 List.of("10.0.0.71/24"),
                 List.of("10.0.0.70/24", "10.0.0.71/24"),
-                List.of(new InstanceReport.Conflict("10.0.0.70", "02:00:00:00:00:07", TIME)));
+                List.of(new VipConflict(IpAddress.parse("10.0.0.70"), "02:00:00:00:00:07", TIME)));
         var advertisements = new InstanceReport.Advertisements(
                 /* advertisementsSent= */ 12, /* advertisementsReceived= */ 34, Map.of("ttl", 5L));
 
-        var tracker = new InstanceReport.Tracker(
-                "api",
-                TrackerKind.SCRIPT,
-                RiseFall.State.DOWN,
-                Optional.of("exit status 1"),
+        var tracker = new TrackerEffect(
+                new TrackerStatus(
+                        "api",
+                        TrackerKind.SCRIPT,
+                        RiseFall.State.DOWN,
+                        /* forbidsPreemption= */ false,
+                        Optional.of("exit status 1")),
                 /* weight= */ -10,
                 /* points= */ -10,
                 /* fault= */ true);
@@ -179,39 +185,35 @@ final class SampleReports {
                 RecoveryPolicy.GUARDED,
                 /* master= */ true,
                 plan("wait"),
-                force(),
-                Optional.of(services()),
+                List.of(new SwarmReport.Condition(/* holds= */ false, "A condition.", Optional.of("an objection"))),
+                /* attempts= */ 1,
+                Optional.of(new SwarmReport.LastForce(TIME, Result.SUCCESS)),
+                List.of(new SwarmReport.WitnessProbe("gateway", Optional.of("10.0.0.254"), /* answers= */ true)),
+                Optional.of(new RecoveryProgress(
+                        Recovery.Phase.RESTART,
+                        RecoveryProgress.State.BLOCKED,
+                        Optional.of("a detail"),
+                        List.of(Recovery.Phase.SNAPSHOT))),
+                List.of(new SwarmReport.Repair("rejoin", plan("would-leave"))),
                 Map.of("witness-unreachable", 3L),
+                Optional.of(services()),
                 membership());
     }
 
     private static PlanReport plan(String kind) {
         return new PlanReport(
-                PlanKind.parse(kind),
-                Optional.of(Reason.RECOVERY_DELAY),
-                "an explanation",
-                Optional.of(TIME.plusSeconds(20)));
-    }
-
-    private static ForceStatus force() {
-        return new ForceStatus(
-                /* attempts= */ 1,
-                List.of(new ForceStatus.ConditionStatus(
-                        /* holds= */ false, "A condition.", Optional.of("an objection"))),
-                Optional.of(new ForceStatus.LastForce(TIME, Result.SUCCESS)),
-                RESULTS,
-                List.of(new ForceStatus.WitnessStatus("gateway", Optional.of("10.0.0.254"), /* answers= */ true)));
+                kind, Optional.of(Reason.RECOVERY_DELAY), "an explanation", Optional.of(TIME.plusSeconds(20)));
     }
 
     private static ServicesReport services() {
-        return new ServicesReport(/* known= */ true, "a summary", List.of("db"), List.of("web"), List.of("a UDP port"));
+        return new ServicesReport("a summary", List.of("db"), List.of("web"), List.of("a UDP port"));
     }
 
     private static SwarmMembership membership() {
-        var manager = new SwarmMembership.ManagerStatus(
+        var manager = new Manager(
                 "n1",
                 Optional.of("cube01"),
-                Optional.of("10.0.0.1:2377"),
+                Optional.of(new Endpoint("10.0.0.1", 2377)),
                 Optional.of(Reachability.REACHABLE),
                 /* leader= */ true);
         return new SwarmMembership(
@@ -227,20 +229,9 @@ final class SampleReports {
                         Optional.of(NodeState.READY),
                         Optional.of(NodeRole.MANAGER),
                         Optional.of(Availability.DRAIN),
-                        /* onHold= */ true)),
+                        /* onHold= */ true,
+                        Optional.of(Reason.OLD_TASKS_RUNNING))),
                 Optional.of("cube01 (10.0.0.1:2377)"));
-    }
-
-    private static RepairReport repairs() {
-        return new RepairReport(
-                List.of(new RepairReport.RuleStatus("rejoin", plan("would-leave"))),
-                List.of(new RepairReport.HoldStatus(
-                        "cube02", Reason.OLD_TASKS_RUNNING, Availability.PAUSE, Optional.of(290L))),
-                Optional.of(new RecoveryProgress(
-                        Recovery.Phase.RESTART,
-                        RecoveryProgress.State.BLOCKED,
-                        Optional.of("a detail"),
-                        List.of(Recovery.Phase.SNAPSHOT))));
     }
 
     private static ServiceList serviceList() {

@@ -33,9 +33,9 @@ public sealed interface Plan {
     /** Returns the label of the plan's kind for logs and the status, such as {@code wait} or {@code would-force}. */
     default String kind() {
         return switch (this) {
-            case Nothing _ -> "nothing-to-do";
-            case Wait _ -> "wait";
-            case Refuse _ -> "refuse";
+            case Nothing _ -> Nothing.KIND;
+            case Wait _ -> Wait.KIND;
+            case Refuse _ -> Refuse.KIND;
             case Act act -> act.action().label();
             case WouldAct would -> "would-" + would.act().kind();
         };
@@ -62,6 +62,8 @@ public sealed interface Plan {
 
     /** Nothing is wrong, or this host is not responsible. */
     record Nothing(Reason reason, Optional<String> detail) implements Plan {
+        public static final String KIND = "nothing-to-do";
+
         public Nothing(Reason reason) {
             this(reason, Optional.empty());
         }
@@ -77,6 +79,8 @@ public sealed interface Plan {
      * @param until the earliest time at which another plan is possible
      */
     record Wait(Reason reason, Optional<String> detail, Timestamp until) implements Plan {
+        public static final String KIND = "wait";
+
         public Wait(Reason reason, Timestamp until) {
             this(reason, Optional.empty(), until);
         }
@@ -88,6 +92,8 @@ public sealed interface Plan {
 
     /** Something is wrong, but acting would be unsafe or is not allowed. */
     record Refuse(Reason reason, Optional<String> detail) implements Plan {
+        public static final String KIND = "refuse";
+
         public Refuse(Reason reason) {
             this(reason, Optional.empty());
         }
