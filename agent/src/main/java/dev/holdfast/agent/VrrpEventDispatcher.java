@@ -218,7 +218,7 @@ final class VrrpEventDispatcher implements EngineListener {
     }
 
     @Override
-    public void trouble(String instance, String message) {
+    public void error(String instance, String message) {
         LOG.warn("({}) {}", instance, message);
     }
 }

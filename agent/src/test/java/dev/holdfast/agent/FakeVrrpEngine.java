@@ -178,10 +178,9 @@ final class FakeVrrpEngine implements VrrpEngineApi {
     }
 
     @Override
-    public CompletableFuture<Void> standForElection(String instance) {
+    public CompletableFuture<Void> resumePreemption(String instance) {
         return CompletableFuture.completedFuture(null);
     }
-
 
     @Override
     public CompletableFuture<Void> leave(Duration limit) {

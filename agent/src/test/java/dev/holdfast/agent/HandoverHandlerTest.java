@@ -108,7 +108,7 @@ class HandoverHandlerTest {
     @Test
     void failsIfAnyInstanceHasNoSuccessor() {
         engine.get().handoverResults = List.of(
-                result("VI_1", Outcome.NOBODY_FOLLOWED, VrrpState.MASTER),
+                result("VI_1", Outcome.NO_SUCCESSOR, VrrpState.MASTER),
                 result("VI_2", Outcome.HANDED_OVER, VrrpState.BACKUP));
 
         assertThat(handOver()).isEqualTo(ExitCode.FAILED);

@@ -117,7 +117,7 @@ record InitWizard(Output output, ParseResult parsed, HostSurvey host) {
                 location.nic().name(),
                 Host.isWireless(location.nic().name()),
                 id,
-                master.map(ObservedAdvertisement::settings).orElse(ObservedAdvertisement.Settings.USUAL),
+                master.map(ObservedAdvertisement::settings).orElse(ObservedAdvertisement.Settings.DEFAULT),
                 priorities,
                 peers,
                 unicast,

@@ -193,7 +193,7 @@ public final class AddressFollower {
             var _ = engine.handOver(Optional.of(instance));
         } else if (current.fitness() == Fitness.FIT && handedOver.contains(address)) {
             handedOver.remove(address);
-            var _ = engine.standForElection(instance);
+            var _ = engine.resumePreemption(instance);
         }
     }
 

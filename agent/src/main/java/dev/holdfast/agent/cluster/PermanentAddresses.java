@@ -23,7 +23,7 @@ record PermanentAddresses(HoldfastConfig config, MemberList list) {
         Set<InetAddress> configuredVips =
                 ClusterAdvertisements.virtualAddresses(config.vrrp().specs());
         List<InterfaceInfo> interfaces = new ArrayList<>();
-        for (InterfaceInfo nic : NetworkScan.networkCards()) {
+        for (InterfaceInfo nic : NetworkScan.interfaces()) {
             List<VipAddress> permanent = nic.addresses().stream()
                     .filter(local -> !isServiceVip(local))
                     .filter(local -> !configuredVips.contains(local.address().toInetAddress()))

@@ -253,7 +253,7 @@ final class InstanceReader {
     /** Reports a fault if an earlier instance with the same router identity would receive the same advertisements. */
     private void checkRouterIdIsFree(HoconSection section, InstanceSpec spec, List<RouterUser> earlierUsers) {
         Optional<RouterUser> conflict = earlierUsers.stream()
-                .filter(other -> other.transport().meets(spec.transport()))
+                .filter(other -> other.transport().overlaps(spec.transport()))
                 .findFirst();
         conflict.ifPresent(other -> report.addFault(
                 FaultReason.DUPLICATE,

@@ -21,7 +21,7 @@ final class Handover {
     private enum Phase {
         NONE,
         RESIGNED,
-        FOLLOWED
+        LINGERING
     }
 
     private Phase phase = Phase.NONE;
@@ -53,8 +53,8 @@ final class Handover {
     }
 
     /** Whether a successor was heard and the addresses are still here. */
-    boolean lingers() {
-        return phase == Phase.FOLLOWED;
+    boolean isLingering() {
+        return phase == Phase.LINGERING;
     }
 
     /** Whether the router is stopping. */
@@ -68,7 +68,7 @@ final class Handover {
     }
 
     /** Uses up one resignation; false if none is left. */
-    boolean takeResignation() {
+    boolean tryUseResignation() {
         return resignationsLeft-- > 0;
     }
 
@@ -79,13 +79,13 @@ final class Handover {
 
     /** A successor was heard. It may have announced itself before. */
     void successorHeard(long now) {
-        phase = Phase.FOLLOWED;
+        phase = Phase.LINGERING;
         releaseAtNanos = now + (announced ? VirtualRouter.LINGER_NANOS : VirtualRouter.ANNOUNCEMENT_TIMEOUT_NANOS);
     }
 
     /** The successor announced its addresses. */
     void announced(long now) {
-        if (phase == Phase.FOLLOWED && !announced) {
+        if (phase == Phase.LINGERING && !announced) {
             releaseAtNanos = Math.min(releaseAtNanos, now + VirtualRouter.LINGER_NANOS);
         }
         announced = true;

@@ -54,12 +54,7 @@ public record RouterSettings(
         if (version == VrrpVersion.V2 && source.family() == IpFamily.IPV6) {
             throw new IllegalArgumentException("IPv6 needs version 3");
         }
-        if (!version.supportsInterval(advertisementIntervalNanos)) {
-            throw new IllegalArgumentException(
-                    "version " + version.number() + " cannot advertise every " + advertisementIntervalNanos
-                            + " ns: whole multiples of " + version.intervalUnitNanos() + " ns up to "
-                            + version.maxIntervalNanos() + " ns are accepted");
-        }
+        version.requireInterval(advertisementIntervalNanos);
         if (preemptDelayNanos < 0 || preemptDelayNanos > MAX_PREEMPT_DELAY_NANOS) {
             throw new IllegalArgumentException("preempt delay must be 0..1000 s, not " + preemptDelayNanos + " ns");
         }

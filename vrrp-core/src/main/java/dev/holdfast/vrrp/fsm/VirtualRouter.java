@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class VirtualRouter {
     /** The time over which the failovers of routers in doubt are spread. It fits into the margin of a handover. */
-    private static final long DOUBT_SPREAD_NANOS = 200_000_000;
+    private static final long IN_DOUBT_SPREAD_NANOS = 200_000_000;
 
     /**
      * The time from the successor's announcement to the release. Meanwhile this host still serves neighbors that
@@ -68,7 +68,7 @@ public final class VirtualRouter {
     private final Handover handover = new Handover();
 
     /** BACKUP, FAULT: after a handover, priorities don't count until the MASTER is gone. */
-    private boolean obeysAnyMaster;
+    private boolean preemptionSuspended;
 
     private boolean inDoubt;
 
@@ -85,7 +85,7 @@ public final class VirtualRouter {
     private long preemptAtNanos = NONE;
 
     /** BACKUP: why the MASTER counts as gone when the running timer expires. */
-    private TransitionReason takeoverReason = TransitionReason.MASTER_DOWN;
+    private TransitionReason failoverReason = TransitionReason.MASTER_DOWN;
 
     /** BACKUP: the wait was restarted after a stall of this host, and nobody has been heard since. */
     private boolean waitRestarted;
@@ -192,18 +192,18 @@ public final class VirtualRouter {
      */
     public void advertisementReceived(
             long now, int priority, IpFamily family, long sourceHigh, long sourceLow, long intervalNanos) {
-        int bySource = compareToOwnSource(family, sourceHigh, sourceLow);
-        if (bySource == 0) {
+        int sourceOrder = compareToOwnSource(family, sourceHigh, sourceLow);
+        if (sourceOrder == 0) {
             return;
         }
-        giveUpIfStalled(now);
+        checkForStall(now);
         switch (state) {
             case BACKUP -> onAdvertisementAsBackup(now, priority, intervalNanos);
             case MASTER -> {
                 if (handover.hasResigned()) {
                     onAdvertisementAfterResigning(now, priority, intervalNanos);
                 } else {
-                    onAdvertisementAsMaster(now, priority, bySource, intervalNanos);
+                    onAdvertisementAsMaster(now, priority, sourceOrder, intervalNanos);
                 }
             }
             case INIT, FAULT -> {}
@@ -224,7 +224,7 @@ public final class VirtualRouter {
         if (due == NONE || now - due < 0) {
             return;
         }
-        giveUpIfStalled(now);
+        checkForStall(now);
         if (deadlineNanos == NONE || now - deadlineNanos < 0) {
             return;
         }
@@ -232,7 +232,7 @@ public final class VirtualRouter {
             case BACKUP -> backupTimerExpired(now, now - deadlineNanos);
             case MASTER -> {
                 if (handover.hasResigned()) {
-                    onNoSuccessor(now);
+                    onSuccessorTimeout(now);
                 } else {
                     masterTimerExpired(now, now - deadlineNanos);
                 }
@@ -251,7 +251,7 @@ public final class VirtualRouter {
      */
     public void priorityChanged(long now, int priority) {
         RouterSettings.requirePriority(priority);
-        giveUpIfStalled(now);
+        checkForStall(now);
         if (priority == effectivePriority()) {
             return;
         }
@@ -277,7 +277,7 @@ public final class VirtualRouter {
         if (fault != null) {
             return;
         }
-        giveUpIfStalled(now);
+        checkForStall(now);
         fault = reason;
         enterFault(now);
     }
@@ -287,7 +287,7 @@ public final class VirtualRouter {
      * It stays in FAULT while its group has a fault.
      */
     public void faultCleared(long now) {
-        giveUpIfStalled(now);
+        checkForStall(now);
         fault = null;
         leaveFault(now);
     }
@@ -297,8 +297,8 @@ public final class VirtualRouter {
      * addresses.
      */
     public void stop(long now) {
-        giveUpIfStalled(now);
-        if (handover.lingers()) {
+        checkForStall(now);
+        if (handover.isLingering()) {
             release();
         }
         if (state != VrrpState.INIT) {
@@ -311,7 +311,7 @@ public final class VirtualRouter {
      * #holdsAddresses}): a successor has them, or none came. In other states the router stops at once.
      */
     public void leave(long now) {
-        giveUpIfStalled(now);
+        checkForStall(now);
         switch (state) {
             case MASTER -> beginHandover(now, VrrpState.INIT);
             case BACKUP, FAULT -> transition(now, VrrpState.INIT, TransitionReason.STOPPED);
@@ -322,31 +322,31 @@ public final class VirtualRouter {
     /**
      * Gives the role to another router, at an operator's request: a MASTER resigns, and becomes BACKUP when it hears a
      * successor. From then on it obeys any MASTER, whatever the priorities and {@code preempt} say, until that one
-     * resigns or is silent for Master_Down_Interval, or until {@link #standForElection}. Without a successor it stays
+     * resigns or is silent for Master_Down_Interval, or until {@link #resumePreemption}. Without a successor it stays
      * MASTER. In other states nothing happens.
      */
     public void handOver(long now) {
         boolean wasMaster = state == VrrpState.MASTER;
-        giveUpIfStalled(now);
+        checkForStall(now);
         if (state == VrrpState.MASTER) {
             beginHandover(now, VrrpState.MASTER);
         } else if (wasMaster) {
             // The host stalled and another router took over. Leave the role there, as requested.
-            obeysAnyMaster = true;
+            preemptionSuspended = true;
         }
     }
 
     /** The successor in a handover told the neighbors that it has the addresses. Without a handover nothing happens. */
     public void successorAnnounced(long now) {
-        giveUpIfStalled(now);
-        if (handover.hasResigned() || handover.lingers()) {
+        checkForStall(now);
+        if (handover.hasResigned() || handover.isLingering()) {
             handover.announced(now);
         }
     }
 
     /**
      * Sets whether advertisements leave this host. A MASTER that can't send gives way to any other MASTER, regardless of
-     * priority, and obeys that one until it is gone or until {@link #standForElection}.
+     * priority, and obeys that one until it is gone or until {@link #resumePreemption}.
      */
     public void setCanSend(boolean canSend) {
         cannotSend = !canSend;
@@ -361,9 +361,9 @@ public final class VirtualRouter {
     }
 
     /** Lets priorities count again after a handover, for example on a reload. */
-    public void standForElection(long now) {
-        giveUpIfStalled(now);
-        obeysAnyMaster = false;
+    public void resumePreemption(long now) {
+        checkForStall(now);
+        preemptionSuspended = false;
     }
 
     /** Whether it is a MASTER that has resigned and waits for its successor; it must not announce its addresses. */
@@ -373,12 +373,12 @@ public final class VirtualRouter {
 
     /** Whether the addresses belong on this host: it is MASTER, or is finishing a handover. */
     public boolean holdsAddresses() {
-        return state == VrrpState.MASTER || handover.lingers();
+        return state == VrrpState.MASTER || handover.isLingering();
     }
 
     /** Whether preemption is suspended, for example after a handover. */
-    public boolean obeysAnyMaster() {
-        return obeysAnyMaster || (inDoubt && state != VrrpState.MASTER);
+    public boolean isPreemptionSuspended() {
+        return preemptionSuspended || (inDoubt && state != VrrpState.MASTER);
     }
 
     /**
@@ -387,7 +387,7 @@ public final class VirtualRouter {
      * changes restarts its timer, because the old deadline may be too early for the new interval.
      */
     public void reconfigure(long now, RouterSettings settings) {
-        giveUpIfStalled(now);
+        checkForStall(now);
         RouterSettings old = this.settings;
         if (settings.equals(old)) {
             return;
@@ -455,7 +455,7 @@ public final class VirtualRouter {
     /** The group takes over: a ready BACKUP becomes MASTER, for the reason that made it ready. */
     public void becomeMaster(long now) {
         if (ready) {
-            transition(now, VrrpState.MASTER, takeoverReason);
+            transition(now, VrrpState.MASTER, failoverReason);
         }
     }
 
@@ -464,7 +464,7 @@ public final class VirtualRouter {
      * its successor need not wait for Master_Down_Interval.
      */
     public void becomeBackup(long now) {
-        giveUpIfStalled(now);
+        checkForStall(now);
         if (handover.hasResigned()) {
             // The other members already have a successor. This one keeps its addresses until it has one too.
             handover.begin(VrrpState.BACKUP);
@@ -478,7 +478,7 @@ public final class VirtualRouter {
         if (faulty == groupFault) {
             return;
         }
-        giveUpIfStalled(now);
+        checkForStall(now);
         groupFault = faulty;
         if (faulty) {
             enterFault(now);
@@ -510,7 +510,7 @@ public final class VirtualRouter {
     }
 
     private void joinElection(long now, TransitionReason reason) {
-        boolean owner = effectivePriority() == RouterSettings.OWNER_PRIORITY && !obeysAnyMaster();
+        boolean owner = effectivePriority() == RouterSettings.OWNER_PRIORITY && !isPreemptionSuspended();
         if (!owner || inGroup) {
             transition(now, VrrpState.BACKUP, reason);
         }
@@ -529,7 +529,7 @@ public final class VirtualRouter {
     private void takeOver(long now, TransitionReason reason) {
         if (inGroup) {
             ready = true;
-            takeoverReason = reason;
+            failoverReason = reason;
             deadlineNanos = NONE;
         } else {
             transition(now, VrrpState.MASTER, reason);
@@ -540,8 +540,8 @@ public final class VirtualRouter {
      * Others may have taken over once the MASTER has been silent for Master_Down_Interval. In a handover it is silent
      * on purpose, so the stall is measured from its deadline instead.
      */
-    private void giveUpIfStalled(long now) {
-        if (handover.lingers() && now - handover.releaseAtNanos() >= 0) {
+    private void checkForStall(long now) {
+        if (handover.isLingering() && now - handover.releaseAtNanos() >= 0) {
             release();
         }
         if (state != VrrpState.MASTER) {
@@ -555,7 +555,7 @@ public final class VirtualRouter {
             if (handover.isStopping()) {
                 transition(now, VrrpState.INIT, TransitionReason.STOPPED);
             } else {
-                obeysAnyMaster = true;
+                preemptionSuspended = true;
                 transition(now, VrrpState.BACKUP, TransitionReason.STALLED);
             }
         }
@@ -573,7 +573,7 @@ public final class VirtualRouter {
     private void beginHandover(long now, VrrpState fallbackState) {
         boolean begins = !handover.hasResigned();
         handover.begin(fallbackState);
-        if (begins && handover.takeResignation()) {
+        if (begins && handover.tryUseResignation()) {
             resign(now);
         }
     }
@@ -593,13 +593,13 @@ public final class VirtualRouter {
         if (handover.isStopping()) {
             transition(now, VrrpState.INIT, TransitionReason.STOPPED);
         } else {
-            obeysAnyMaster = true;
+            preemptionSuspended = true;
             transition(now, VrrpState.BACKUP, TransitionReason.HANDED_OVER);
         }
     }
 
-    private void onNoSuccessor(long now) {
-        if (handover.takeResignation()) {
+    private void onSuccessorTimeout(long now) {
+        if (handover.tryUseResignation()) {
             resign(now);
             return;
         }
@@ -623,23 +623,23 @@ public final class VirtualRouter {
     private void onAdvertisementAsBackup(long now, int priority, long intervalNanos) {
         waitRestarted = false;
         if (priority == 0) {
-            obeysAnyMaster = false;
+            preemptionSuspended = false;
             if (!ready) {
-                deadlineNanos = now + skewNanos() + doubtNanos();
+                deadlineNanos = now + skewNanos() + inDoubtDelayNanos();
             }
-            takeoverReason = TransitionReason.MASTER_RESIGNED;
-        } else if (obeys(now, priority)) {
+            failoverReason = TransitionReason.MASTER_RESIGNED;
+        } else if (defersTo(now, priority)) {
             adoptInterval(intervalNanos);
             awaitMaster(now);
-            deadlineNanos += doubtNanos();
+            deadlineNanos += inDoubtDelayNanos();
         } else {
-            takeoverReason = TransitionReason.PREEMPTED_LOWER_PRIORITY;
+            failoverReason = TransitionReason.PREEMPTED_LOWER_PRIORITY;
         }
     }
 
     /** Whether an advertisement of this priority, not 0, keeps a BACKUP waiting; starts and ends the preemption delay. */
-    private boolean obeys(long now, int priority) {
-        if (priority >= effectivePriority() || !settings.preempts(effectivePriority()) || obeysAnyMaster()) {
+    private boolean defersTo(long now, int priority) {
+        if (priority >= effectivePriority() || !settings.preempts(effectivePriority()) || isPreemptionSuspended()) {
             preemptAtNanos = NONE;
             return true;
         }
@@ -649,15 +649,15 @@ public final class VirtualRouter {
         return now - preemptAtNanos < 0;
     }
 
-    private void onAdvertisementAsMaster(long now, int priority, int bySource, long intervalNanos) {
+    private void onAdvertisementAsMaster(long now, int priority, int sourceOrder, long intervalNanos) {
         if (priority == 0) {
             sendAdvertisement(now);
         } else if (cannotSend) {
             stepDown(now, intervalNanos, TransitionReason.NOT_HEARD);
-            obeysAnyMaster = true;
+            preemptionSuspended = true;
         } else if (priority > effectivePriority()) {
             stepDown(now, intervalNanos, TransitionReason.HIGHER_PRIORITY);
-        } else if (priority == effectivePriority() && bySource > 0 && losesTie(now, intervalNanos)) {
+        } else if (priority == effectivePriority() && sourceOrder > 0 && losesTie(now, intervalNanos)) {
             stepDown(now, intervalNanos, TransitionReason.HIGHER_ADDRESS);
         } else {
             if (now - answerAgainAtNanos >= 0 && !settings.lowerPriorityNoAdvertisement()) {
@@ -682,7 +682,7 @@ public final class VirtualRouter {
             waitRestarted = true;
             awaitMaster(now);
         } else {
-            takeOver(now, takeoverReason);
+            takeOver(now, failoverReason);
         }
     }
 
@@ -731,7 +731,7 @@ public final class VirtualRouter {
     private void awaitMaster(long now) {
         ready = false;
         deadlineNanos = now + settings.downTimerAdvertisements() * activeIntervalNanos + skewNanos();
-        takeoverReason = TransitionReason.MASTER_DOWN;
+        failoverReason = TransitionReason.MASTER_DOWN;
     }
 
     /** Version 3 uses the MASTER's interval (RFC 9568 section 6.4.2); version 2 uses its own. */
@@ -745,12 +745,12 @@ public final class VirtualRouter {
     }
 
     /** What {@link #setInDoubt} adds to Skew_Time. Routers in doubt keep their order, or all would take over at once. */
-    private long doubtNanos() {
+    private long inDoubtDelayNanos() {
         if (!inDoubt) {
             return 0;
         }
         long lowestSkew = TimerMath.skewNanos(settings.version(), 1, activeIntervalNanos);
-        long spread = Math.min(activeIntervalNanos, DOUBT_SPREAD_NANOS);
+        long spread = Math.min(activeIntervalNanos, IN_DOUBT_SPREAD_NANOS);
         return lowestSkew - skewNanos() + TimerMath.skewNanos(VrrpVersion.V3, settings.priority(), spread);
     }
 
@@ -758,16 +758,16 @@ public final class VirtualRouter {
     private void transition(long now, VrrpState to, TransitionReason reason) {
         VrrpState from = state;
         boolean resigns = to != VrrpState.BACKUP || reason == TransitionReason.SYNC_GROUP;
-        if (from == VrrpState.MASTER && resigns && !handover.hasResigned() && !handover.lingers()) {
+        if (from == VrrpState.MASTER && resigns && !handover.hasResigned() && !handover.isLingering()) {
             actions.accept(RESIGN);
         }
-        boolean lingers = handover.lingers() && (from == VrrpState.MASTER || to == VrrpState.INIT);
+        boolean lingers = handover.isLingering() && (from == VrrpState.MASTER || to == VrrpState.INIT);
         boolean releases = holdsAddresses() && !lingers && to != VrrpState.MASTER;
         if (!lingers) {
             handover.end();
         }
         if (to == VrrpState.MASTER || to == VrrpState.INIT) {
-            obeysAnyMaster = false;
+            preemptionSuspended = false;
         }
         boolean noSuccessorHeard = reason == TransitionReason.STALLED || reason == TransitionReason.SYNC_GROUP;
         if (from != VrrpState.BACKUP && (from != VrrpState.MASTER || noSuccessorHeard)) {

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * own sequence and the last sequence of each sender. Not thread-safe.
  *
  * <p>An advertisement with a wrong time is either a replay or the result of a wrong clock. It is refused, and the caller sends
- * a question with a unique number ({@link #ask}). Each MASTER repeats its advertisement with that number ({@link #answer}). A
+ * a question with a unique number ({@link #challenge}). Each MASTER repeats its advertisement with that number ({@link #respond}). A
  * replay can't contain the number, so the answer is accepted regardless of the clocks.
  *
  * <p>The time is a parameter, in UTC. The own sequence does not go back when the clock does. It restarts only when it
@@ -54,15 +54,15 @@ public final class HmacAuthentication {
     private long nextNumber;
 
     /** The number of the question that nobody has answered yet. */
-    private long openQuestion;
+    private long pendingChallenge;
 
-    private boolean isAsking;
-    private boolean hasAskedSinceLastAdvertisement;
+    private boolean awaitingResponse;
+    private boolean hasChallengedSinceLastAdvertisement;
 
     /** The highest question number from each process of another host. */
-    private ReplayGuard questions = new ReplayGuard();
+    private ReplayGuard challenges = new ReplayGuard();
 
-    private boolean isNewQuestion;
+    private boolean isNewChallenge;
 
     private MessageKind messageKind = MessageKind.ADVERTISEMENT;
     private long receivedSequence;
@@ -73,9 +73,9 @@ public final class HmacAuthentication {
         /** A normal advertisement. */
         ADVERTISEMENT,
         /** Another host asks whether a MASTER is alive. */
-        QUESTION,
+        CHALLENGE,
         /** A MASTER's answer to another host. */
-        ANSWER_TO_ANOTHER
+        RESPONSE_TO_OTHER_HOST
     }
 
     /**
@@ -108,10 +108,10 @@ public final class HmacAuthentication {
         HmacAuthentication next = new HmacAuthentication(changed, family, changedVersion, virtualRouterId, replays);
         next.hasSigned = hasSigned;
         next.lastSequence = lastSequence;
-        next.questions = questions;
-        next.openQuestion = openQuestion;
-        next.isAsking = isAsking;
-        next.hasAskedSinceLastAdvertisement = hasAskedSinceLastAdvertisement;
+        next.challenges = challenges;
+        next.pendingChallenge = pendingChallenge;
+        next.awaitingResponse = awaitingResponse;
+        next.hasChallengedSinceLastAdvertisement = hasChallengedSinceLastAdvertisement;
         return next;
     }
 
@@ -151,7 +151,7 @@ public final class HmacAuthentication {
         if (scheme == HmacTrailer.SCHEME_HMAC_SHA256) {
             sequence = nextSequence(utcSeconds, nanoOfSecond);
 
-            hasAskedSinceLastAdvertisement = false;
+            hasChallengedSinceLastAdvertisement = false;
         }
         nextScheme = HmacTrailer.SCHEME_HMAC_SHA256;
         message.put(trailer + HmacTrailer.SCHEME_OFFSET, (byte) scheme);
@@ -188,21 +188,21 @@ public final class HmacAuthentication {
      * @param number counts up from a random start; it need not be secret, because only a key holder can ask
      * @return whether this router signs, so that it can ask
      */
-    public boolean ask(long number) {
+    public boolean challenge(long number) {
         if (!settings.signs()) {
             return false;
         }
-        openQuestion = number;
-        isAsking = true;
-        hasAskedSinceLastAdvertisement = true;
-        nextScheme = HmacTrailer.SCHEME_QUESTION;
+        pendingChallenge = number;
+        awaitingResponse = true;
+        hasChallengedSinceLastAdvertisement = true;
+        nextScheme = HmacTrailer.SCHEME_CHALLENGE;
         nextNumber = number;
         return true;
     }
 
     /** Whether it has asked since its last advertisement: somebody else may be MASTER by now. */
-    public boolean hasAskedSinceLastAdvertisement() {
-        return hasAskedSinceLastAdvertisement;
+    public boolean hasChallengedSinceLastAdvertisement() {
+        return hasChallengedSinceLastAdvertisement;
     }
 
     /**
@@ -210,12 +210,12 @@ public final class HmacAuthentication {
      *
      * @return whether it may be answered: each question gets one answer, because it can be replayed in a flood
      */
-    public boolean answer() {
-        if (!settings.signs() || messageKind != MessageKind.QUESTION || !isNewQuestion) {
+    public boolean respond() {
+        if (!settings.signs() || messageKind != MessageKind.CHALLENGE || !isNewChallenge) {
             return false;
         }
 
-        nextScheme = HmacTrailer.SCHEME_ANSWER;
+        nextScheme = HmacTrailer.SCHEME_RESPONSE;
         nextNumber = receivedSequence;
         return true;
     }
@@ -253,8 +253,8 @@ public final class HmacAuthentication {
         int trailer = advertisement.trailerAt();
         int scheme = message.get(trailer + HmacTrailer.SCHEME_OFFSET) & 0xFF;
         if ((scheme != HmacTrailer.SCHEME_HMAC_SHA256
-                        && scheme != HmacTrailer.SCHEME_QUESTION
-                        && scheme != HmacTrailer.SCHEME_ANSWER)
+                        && scheme != HmacTrailer.SCHEME_CHALLENGE
+                        && scheme != HmacTrailer.SCHEME_RESPONSE)
                 || message.get(trailer + HmacTrailer.RESERVED_OFFSET) != 0
                 || message.get(trailer + HmacTrailer.RESERVED_OFFSET + 1) != 0) {
             return RejectReason.HMAC_MALFORMED;
@@ -279,17 +279,17 @@ public final class HmacAuthentication {
         }
         receivedSequence = sequence;
         return switch (scheme) {
-            case HmacTrailer.SCHEME_QUESTION -> {
-                messageKind = MessageKind.QUESTION;
+            case HmacTrailer.SCHEME_CHALLENGE -> {
+                messageKind = MessageKind.CHALLENGE;
                 // The upper half of the number identifies the sender's process.
-                isNewQuestion = questions.advances(
+                isNewChallenge = challenges.accept(
                         sequence >>> Integer.SIZE, sourceLow, sequence, HmacSettings.MONOTONIC, utcSeconds);
                 yield null;
             }
-            case HmacTrailer.SCHEME_ANSWER -> {
-                boolean answersOurQuestion = isAsking && sequence == openQuestion;
-                messageKind = answersOurQuestion ? MessageKind.ADVERTISEMENT : MessageKind.ANSWER_TO_ANOTHER;
-                isAsking &= !answersOurQuestion;
+            case HmacTrailer.SCHEME_RESPONSE -> {
+                boolean isExpectedResponse = awaitingResponse && sequence == pendingChallenge;
+                messageKind = isExpectedResponse ? MessageKind.ADVERTISEMENT : MessageKind.RESPONSE_TO_OTHER_HOST;
+                awaitingResponse &= !isExpectedResponse;
                 yield null;
             }
             default -> checkFreshness(sourceHigh, sourceLow, sequence, utcSeconds);
@@ -301,7 +301,7 @@ public final class HmacAuthentication {
         if (settings.checksTime() && Math.abs((long) secondsAhead) > settings.windowSeconds()) {
             return RejectReason.HMAC_STALE;
         }
-        return replays.advances(sourceHigh, sourceLow, sequence, settings.windowSeconds(), utcSeconds)
+        return replays.accept(sourceHigh, sourceLow, sequence, settings.windowSeconds(), utcSeconds)
                 ? null
                 : RejectReason.HMAC_REPLAY;
     }

@@ -30,8 +30,8 @@ package dev.holdfast.vrrp.wire;
 final class HmacTrailer {
     static final int LENGTH = 28;
     static final int SCHEME_HMAC_SHA256 = 1;
-    static final int SCHEME_QUESTION = 253;
-    static final int SCHEME_ANSWER = 254;
+    static final int SCHEME_CHALLENGE = 253;
+    static final int SCHEME_RESPONSE = 254;
 
     static final int SCHEME_OFFSET = 0;
     static final int KEY_ID_OFFSET = 1;

@@ -33,6 +33,11 @@ public final class NeighborDiscovery {
     private static final long GROUP_MAC = 0x3333_0000_0000L;
 
     private static final IpAddress ALL_NODES = IpAddress.parse("ff02::1");
+    /** The prefix of the solicited-node group. Its last 24 bits come from the target (RFC 4291 section 2.7.1). */
+    private static final IpAddress SOLICITED_NODE = IpAddress.parse("ff02::1:ff00:0");
+
+    private static final long LOW_24_BITS = 0xFF_FFFF;
+
     private static final int FLAG_ROUTER = 0x8000_0000;
     private static final int FLAG_OVERRIDE = 0x2000_0000;
     private static final int TARGET_AT = 8;
@@ -84,31 +89,21 @@ public final class NeighborDiscovery {
         return Optional.empty();
     }
 
-    /** Neighbor Solicitations (RFC 4861 section 4.3). */
-    public static final class Solicitation {
-        /** The prefix of the solicited-node group; the last 24 bits come from the target (RFC 4291 section 2.7.1). */
-        private static final IpAddress SOLICITED_NODE = IpAddress.parse("ff02::1:ff00:0");
-
-        private static final long LAST_BITS = 0xFF_FFFF;
-
-        private Solicitation() {}
-
-        /**
-         * Asks who holds an address. The holder answers only the sender, so no other cache changes. A solicitation from the
-         * unspecified address would be answered to all nodes.
-         *
-         * @param mac 6 bytes
-         * @param source a link-local address of this host
-         * @param target the IPv6 address asked for
-         */
-        public static byte[] request(byte[] mac, IpAddress source, IpAddress target) {
-            if (source.family() != IpFamily.IPV6 || target.family() != IpFamily.IPV6) {
-                throw new IllegalArgumentException("neighbor solicitations are for IPv6, not for " + target);
-            }
-            IpAddress group = new IpAddress(
-                    IpFamily.IPV6, SOLICITED_NODE.high(), SOLICITED_NODE.low() | (target.low() & LAST_BITS));
-            return frame(mac, source, group, SOLICITATION, 0, target);
+    /**
+     * Asks who holds an address. The holder answers only the sender, so no other cache changes. A solicitation from the
+     * unspecified address would be answered to all nodes.
+     *
+     * @param mac 6 bytes
+     * @param source a link-local address of this host
+     * @param target the IPv6 address asked for
+     */
+    public static byte[] solicitation(byte[] mac, IpAddress source, IpAddress target) {
+        if (source.family() != IpFamily.IPV6 || target.family() != IpFamily.IPV6) {
+            throw new IllegalArgumentException("neighbor solicitations are for IPv6, not for " + target);
         }
+        IpAddress group = new IpAddress(
+                IpFamily.IPV6, SOLICITED_NODE.high(), SOLICITED_NODE.low() | (target.low() & LOW_24_BITS));
+        return frame(mac, source, group, SOLICITATION, 0, target);
     }
 
     private static byte[] frame(byte[] mac, IpAddress source, IpAddress group, int type, int flags, IpAddress target) {

@@ -1,54 +1,78 @@
 package dev.holdfast.vrrp.wire;
 
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
 /**
- * The last sequence of each sender. Used only after a valid HMAC, so that nobody without a key can fill it; when it is
- * full, the sender that has been silent for longest is forgotten. Does not allocate.
+ * Detects replayed packets. A sender's sequence numbers always increase, so a packet is a replay if its number is not
+ * higher than the last one that was accepted from that sender.
+ *
+ * <p>Only pass in packets with a valid HMAC. Otherwise, an attacker without a key could store a high sequence number
+ * for a real sender, or evict that sender by inventing others.
  */
 final class ReplayGuard {
-    /** More routers than a virtual router ever has. */
-    static final int SENDERS = 32;
+    /** The number of senders that are remembered, which is more than any virtual router has. */
+    static final int MAX_SENDERS = 32;
 
-    private final long[] high = new long[SENDERS];
-    private final long[] low = new long[SENDERS];
-    private final long[] lastSequence = new long[SENDERS];
-    /** The use counter at each slot's last use; 0: the slot is empty. */
-    private final long[] lastUse = new long[SENDERS];
+    /** The known senders, least recently accepted first. Unlike a map, a list needs no key object for each packet. */
+    private final List<Sender> senders = new ArrayList<>();
 
-    private long useCounter;
+    /** A sender, identified by 128 bits such as its IP address, and its last accepted sequence number. */
+    private static final class Sender {
+        private final long idHigh;
+        private final long idLow;
+        private long lastSequence;
+
+        Sender(long idHigh, long idLow) {
+            this.idHigh = idHigh;
+            this.idLow = idLow;
+        }
+    }
 
     /**
-     * Whether the sequence is later than the sender's last one; if so, stores it.
+     * Records a packet's sequence number, unless the packet is a replay.
      *
-     * @param windowSeconds a stored sequence further than this from now is ignored: the window refuses its replay
-     *     anyway, and a sender that has corrected its clock must be accepted. {@link HmacSettings#MONOTONIC}: it never
-     *     expires
+     * @param windowSeconds how far a packet's timestamp may differ from the local time, or {@link
+     *     HmacSettings#MONOTONIC} if timestamps are not checked
+     * @param utcSeconds the local time, in seconds since 1970
+     * @return true if the packet is new, and false if it is a replay
      */
-    boolean advances(long senderHigh, long senderLow, long sequence, int windowSeconds, long utcSeconds) {
-        int slot = 0;
-        for (int i = 0; i < SENDERS; i++) {
-            if (lastUse[i] != 0 && high[i] == senderHigh && low[i] == senderLow) {
-                slot = i;
-                break;
-            }
-            if (lastUse[i] < lastUse[slot]) {
-                slot = i;
-            }
-        }
-        boolean known = lastUse[slot] != 0 && high[slot] == senderHigh && low[slot] == senderLow;
-        if (known
-                && !HmacTrailer.isAfter(sequence, lastSequence[slot])
-                && isWithinWindow(lastSequence[slot], windowSeconds, utcSeconds)) {
+    boolean accept(long senderHigh, long senderLow, long sequence, int windowSeconds, long utcSeconds) {
+        Sender sender = find(senderHigh, senderLow);
+        if (sender == null) {
+            sender = new Sender(senderHigh, senderLow);
+        } else if (HmacTrailer.isAfter(sequence, sender.lastSequence)
+                || hasExpired(sender.lastSequence, windowSeconds, utcSeconds)) {
+            senders.remove(sender);
+        } else {
             return false;
         }
-        high[slot] = senderHigh;
-        low[slot] = senderLow;
-        lastSequence[slot] = sequence;
-        lastUse[slot] = ++useCounter;
+        sender.lastSequence = sequence;
+        if (senders.size() == MAX_SENDERS) {
+            senders.removeFirst();
+        }
+        senders.add(sender);
         return true;
     }
 
-    private static boolean isWithinWindow(long remembered, int windowSeconds, long utcSeconds) {
-        return windowSeconds == HmacSettings.MONOTONIC
-                || Math.abs((long) HmacTrailer.ageSeconds(remembered, utcSeconds)) <= windowSeconds;
+    private @Nullable Sender find(long idHigh, long idLow) {
+        for (int i = 0; i < senders.size(); i++) {
+            Sender sender = senders.get(i);
+            if (sender.idHigh == idHigh && sender.idLow == idLow) {
+                return sender;
+            }
+        }
+        return null;
+    }
+
+    /**
+     * Returns whether the timestamp in a stored sequence number is outside the time window. Such a number no longer
+     * applies, so that a sender is accepted again after its clock was set back. This is safe, because the caller rejects
+     * a replay of the packet with that number as stale.
+     */
+    private static boolean hasExpired(long sequence, int windowSeconds, long utcSeconds) {
+        return windowSeconds != HmacSettings.MONOTONIC
+                && Math.abs((long) HmacTrailer.ageSeconds(sequence, utcSeconds)) > windowSeconds;
     }
 }

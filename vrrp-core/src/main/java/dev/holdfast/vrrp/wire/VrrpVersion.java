@@ -36,7 +36,7 @@ public enum VrrpVersion {
     }
 
     /** @throws IllegalArgumentException unless {@link #supportsInterval} */
-    void requireInterval(long nanos) {
+    public void requireInterval(long nanos) {
         if (!supportsInterval(nanos)) {
             throw new IllegalArgumentException(
                     switch (this) {

@@ -96,7 +96,7 @@ class ConformanceTest {
             case "Leave" -> new VrrpEvent.Leave();
             case "Handover" -> new VrrpEvent.Handover();
             case "SuccessorAnnounced" -> new VrrpEvent.SuccessorAnnounced();
-            case "StandForElection" -> new VrrpEvent.StandForElection();
+            case "ResumePreemption" -> new VrrpEvent.ResumePreemption();
             default -> throw new IllegalArgumentException("no event is called " + kind);
         };
     }

@@ -275,14 +275,14 @@ class HandoverTest {
             router.timerExpired(T0 + (1200 + 1000 * i) * MILLI);
         }
         assertThat(router.state()).isEqualTo(VrrpState.BACKUP);
-        assertThat(router.obeysAnyMaster()).isTrue();
+        assertThat(router.isPreemptionSuspended()).isTrue();
         take();
 
         router.timerExpired(router.deadlineNanos());
         assertThat(take())
                 .first()
                 .isEqualTo(new StateChanged(VrrpState.BACKUP, VrrpState.MASTER, TransitionReason.MASTER_DOWN));
-        assertThat(router.obeysAnyMaster()).isFalse();
+        assertThat(router.isPreemptionSuspended()).isFalse();
     }
 
     @Test
@@ -292,7 +292,7 @@ class HandoverTest {
         hear(T0 + 5 * SECOND / 2, 0);
         hear(T0 + 5 * SECOND / 2 + 1, 50);
 
-        assertThat(router.obeysAnyMaster()).isFalse();
+        assertThat(router.isPreemptionSuspended()).isFalse();
         assertThat(router.deadlineNanos()).isEqualTo(T0 + 5 * SECOND / 2 + 56 * SECOND / 256);
     }
 
@@ -300,7 +300,7 @@ class HandoverTest {
     void followsLowerPriorityUntilReload() {
         begin(false);
         hear(T0 + 600 * MILLI, 100);
-        router.standForElection(T0 + SECOND);
+        router.resumePreemption(T0 + SECOND);
         hear(T0 + 1600 * MILLI, 100);
         hear(T0 + 2600 * MILLI, 100);
         hear(T0 + 3600 * MILLI, 100);

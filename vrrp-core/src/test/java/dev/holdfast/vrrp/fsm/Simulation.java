@@ -272,7 +272,7 @@ final class Simulation {
                 check(
                         priority <= master.router.effectivePriority()
                                 || !host.router.settings().preempts(priority)
-                                || host.router.obeysAnyMaster(),
+                                || host.router.isPreemptionSuspended(),
                         host,
                         " should have preempted ",
                         master);
@@ -700,7 +700,7 @@ final class Simulation {
         void reload(long advertisementInterval, boolean preempt) {
             occur(() -> {
                 reconfigure(settings.source(), advertisementInterval, preempt);
-                happens(new VrrpEvent.StandForElection());
+                happens(new VrrpEvent.ResumePreemption());
             });
         }
 
@@ -758,14 +758,14 @@ final class Simulation {
             boolean resigned = router.isHandingOver();
             if (doubt != null) {
                 check(doubt == RejectReason.HMAC_STALE || doubt == RejectReason.HMAC_REPLAY, "refused: ", doubt);
-                if (takesPart && now >= askAgainAt && hmac.ask(draw(index, 0xFE, messages))) {
+                if (takesPart && now >= askAgainAt && hmac.challenge(draw(index, 0xFE, messages))) {
                     pauseQuestions();
                     broadcast(this, router.effectivePriority());
                 }
                 return false;
             }
             if (hmac.messageKind() != HmacAuthentication.MessageKind.ADVERTISEMENT) {
-                if (isMaster() && !(resigned && hmac.hasAskedSinceLastAdvertisement()) && hmac.answer()) {
+                if (isMaster() && !(resigned && hmac.hasChallengedSinceLastAdvertisement()) && hmac.respond()) {
                     broadcast(this, resigned ? 0 : router.effectivePriority());
                 }
                 return false;

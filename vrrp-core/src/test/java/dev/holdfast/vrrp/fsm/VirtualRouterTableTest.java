@@ -28,7 +28,7 @@ import dev.holdfast.vrrp.fsm.VrrpEvent.Handover;
 import dev.holdfast.vrrp.fsm.VrrpEvent.Leave;
 import dev.holdfast.vrrp.fsm.VrrpEvent.PriorityChanged;
 import dev.holdfast.vrrp.fsm.VrrpEvent.Reconfigured;
-import dev.holdfast.vrrp.fsm.VrrpEvent.StandForElection;
+import dev.holdfast.vrrp.fsm.VrrpEvent.ResumePreemption;
 import dev.holdfast.vrrp.fsm.VrrpEvent.Start;
 import dev.holdfast.vrrp.fsm.VrrpEvent.Stop;
 import dev.holdfast.vrrp.fsm.VrrpEvent.SuccessorAnnounced;
@@ -108,7 +108,7 @@ class VirtualRouterTableTest {
             row(INIT, 0, new Leave(), INIT, NEVER),
             row(INIT, 0, new Handover(), INIT, NEVER),
             row(INIT, 0, new SuccessorAnnounced(), INIT, NEVER),
-            row(INIT, 0, new StandForElection(), INIT, NEVER),
+            row(INIT, 0, new ResumePreemption(), INIT, NEVER),
             //
             row(BACKUP, SECOND, new Start(), BACKUP, MASTER_DOWN_TIME - SECOND),
             row(BACKUP, SECOND, advertisement(0, LOWER), BACKUP, SKEW),
@@ -176,7 +176,7 @@ class VirtualRouterTableTest {
             row(BACKUP, SECOND, new Leave(), INIT, NEVER, changed(BACKUP, INIT, STOPPED)),
             row(BACKUP, SECOND, new Handover(), BACKUP, MASTER_DOWN_TIME - SECOND),
             row(BACKUP, SECOND, new SuccessorAnnounced(), BACKUP, MASTER_DOWN_TIME - SECOND),
-            row(BACKUP, SECOND, new StandForElection(), BACKUP, MASTER_DOWN_TIME - SECOND),
+            row(BACKUP, SECOND, new ResumePreemption(), BACKUP, MASTER_DOWN_TIME - SECOND),
             //
             row(MASTER, 1, new Start(), MASTER, SECOND - 1),
             row(MASTER, 1, advertisement(0, LOWER), MASTER, SECOND, ADVERTISEMENT),
@@ -284,7 +284,7 @@ class VirtualRouterTableTest {
             row(MASTER, 1, new Leave(), MASTER, SUCCESSOR_TIME, RESIGN),
             row(MASTER, 1, new Handover(), MASTER, SUCCESSOR_TIME, RESIGN),
             row(MASTER, 1, new SuccessorAnnounced(), MASTER, SECOND - 1),
-            row(MASTER, 1, new StandForElection(), MASTER, SECOND - 1),
+            row(MASTER, 1, new ResumePreemption(), MASTER, SECOND - 1),
             row(MASTER, SLEPT, new Handover(), BACKUP, MASTER_DOWN_TIME, changed(MASTER, BACKUP, STALLED), RELEASE),
             row(
                     MASTER,
@@ -310,7 +310,7 @@ class VirtualRouterTableTest {
             row(FAULT, 1, new Leave(), INIT, NEVER, changed(FAULT, INIT, STOPPED)),
             row(FAULT, 1, new Handover(), FAULT, NEVER),
             row(FAULT, 1, new SuccessorAnnounced(), FAULT, NEVER),
-            row(FAULT, 1, new StandForElection(), FAULT, NEVER));
+            row(FAULT, 1, new ResumePreemption(), FAULT, NEVER));
 
     private final List<VrrpAction> actions = new ArrayList<>();
 

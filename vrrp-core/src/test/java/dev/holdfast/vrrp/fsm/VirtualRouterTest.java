@@ -527,8 +527,8 @@ class VirtualRouterTest {
     @CsvSource({
         "V3, 0,   1000000000, 0, BACKUP, 'priority must be 1..255, not 0'",
         "V3, 256, 1000000000, 0, BACKUP, 'priority must be 1..255, not 256'",
-        "V3, 100, 5000000, 0, BACKUP, 'whole multiples of 10000000 ns'",
-        "V2, 100, 100000000, 0, BACKUP, 'whole multiples of 1000000000 ns'",
+        "V3, 100, 5000000, 0, BACKUP, 'in steps of 10 ms'",
+        "V2, 100, 100000000, 0, BACKUP, 'whole seconds'",
         "V3, 100, 1000000000, -1, BACKUP, 'preempt delay must be 0..1000 s'",
         "V3, 100, 1000000000, 1000000000001, BACKUP, 'preempt delay must be 0..1000 s'",
         "V3, 100, 1000000000, 0, FAULT, 'initial state must be BACKUP or MASTER, not FAULT'"

@@ -59,7 +59,7 @@ public sealed interface VrrpEvent {
     record SuccessorAnnounced() implements VrrpEvent {}
 
     /** An operator reloaded: priorities count again, after a handover. */
-    record StandForElection() implements VrrpEvent {}
+    record ResumePreemption() implements VrrpEvent {}
 
     /** Calls the method that the event names. */
     default void applyTo(VirtualRouter router, long now) {
@@ -77,7 +77,7 @@ public sealed interface VrrpEvent {
             case VrrpEvent.Leave() -> router.leave(now);
             case VrrpEvent.Handover() -> router.handOver(now);
             case VrrpEvent.SuccessorAnnounced() -> router.successorAnnounced(now);
-            case VrrpEvent.StandForElection() -> router.standForElection(now);
+            case VrrpEvent.ResumePreemption() -> router.resumePreemption(now);
         }
     }
 }

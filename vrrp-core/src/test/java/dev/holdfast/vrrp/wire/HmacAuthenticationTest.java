@@ -254,21 +254,21 @@ class HmacAuthenticationTest {
                 .isEqualTo(refusal);
         assertThat(backup.secondsAhead()).isEqualTo(senderIsAhead);
 
-        assertThat(backup.ask(42)).isTrue();
+        assertThat(backup.challenge(42)).isTrue();
         ByteBuffer question = signed(backup, OTHER, NOW);
         assertThat(verify(master, question, OTHER, NOW + senderIsAhead)).isNull();
-        assertThat(master.messageKind()).isEqualTo(HmacAuthentication.MessageKind.QUESTION);
-        assertThat(master.answer()).isTrue();
+        assertThat(master.messageKind()).isEqualTo(HmacAuthentication.MessageKind.CHALLENGE);
+        assertThat(master.respond()).isTrue();
         ByteBuffer answer = signed(master, NOW + senderIsAhead);
 
         assertThat(verify(third, answer, SENDER, NOW)).isNull();
-        assertThat(third.messageKind()).isEqualTo(HmacAuthentication.MessageKind.ANSWER_TO_ANOTHER);
+        assertThat(third.messageKind()).isEqualTo(HmacAuthentication.MessageKind.RESPONSE_TO_OTHER_HOST);
         assertThat(verify(backup, answer, SENDER, NOW)).isNull();
         assertThat(backup.messageKind()).isEqualTo(HmacAuthentication.MessageKind.ADVERTISEMENT);
         assertThat(verify(backup, answer, SENDER, NOW)).isNull();
         assertThat(backup.messageKind())
                 .as("the same answer again")
-                .isEqualTo(HmacAuthentication.MessageKind.ANSWER_TO_ANOTHER);
+                .isEqualTo(HmacAuthentication.MessageKind.RESPONSE_TO_OTHER_HOST);
         assertThat(sequence(signed(master, NOW + senderIsAhead)) >>> 32)
                 .as("what it says next is an advertisement again")
                 .isEqualTo((NOW + senderIsAhead) & 0xFFFF_FFFFL);
@@ -286,11 +286,11 @@ class HmacAuthenticationTest {
         List<ByteBuffer> recorded = new ArrayList<>();
         for (int second = 0; second < 300; second++) {
             recorded.add(signed(master, NOW + second));
-            backup.ask(random.nextLong());
+            backup.challenge(random.nextLong());
             ByteBuffer question = signed(backup, OTHER, NOW);
             recorded.add(question);
             assertThat(verify(master, question, OTHER, NOW + second)).isNull();
-            assertThat(master.answer()).isTrue();
+            assertThat(master.respond()).isTrue();
             recorded.add(signed(master, NOW + second));
         }
 
@@ -302,7 +302,7 @@ class HmacAuthenticationTest {
                         verify(started, recorded.get(which), which % 3 == 1 ? OTHER : SENDER, NOW + clock);
                 assertThat(refused == null && started.messageKind() == HmacAuthentication.MessageKind.ADVERTISEMENT)
                         .isFalse();
-                started.ask(random.nextLong());
+                started.challenge(random.nextLong());
                 signed(started, PEER, NOW + clock);
             }
         }
@@ -312,22 +312,22 @@ class HmacAuthenticationTest {
     void ignoresReplayedChallengesButAnswersNewOnes() {
         HmacAuthentication master = enforce(5);
         HmacAuthentication backup = enforce(5);
-        backup.ask(1);
+        backup.challenge(1);
         ByteBuffer question = signed(backup, OTHER, NOW);
         int answers = 0;
         for (int i = 0; i < 1000; i++) {
             assertThat(verify(master, question, OTHER, NOW)).isNull();
-            if (master.answer()) {
+            if (master.respond()) {
                 answers++;
                 signed(master, NOW);
             }
         }
-        backup.ask(2);
+        backup.challenge(2);
         assertThat(verify(master, signed(backup, OTHER, NOW), OTHER, NOW)).isNull();
-        assertThat(master.answer()).as("a new question during the flood").isTrue();
-        backup.ask(-7L << 40);
+        assertThat(master.respond()).as("a new question during the flood").isTrue();
+        backup.challenge(-7L << 40);
         assertThat(verify(master, signed(backup, OTHER, NOW), OTHER, NOW)).isNull();
-        assertThat(master.answer()).as("the first question after a restart").isTrue();
+        assertThat(master.respond()).as("the first question after a restart").isTrue();
         assertThat(answers).isOne();
     }
 
@@ -368,15 +368,15 @@ class HmacAuthenticationTest {
     @Test
     void evictsLongestSilentSenderWhenFull() {
         ReplayGuard guard = new ReplayGuard();
-        for (int sender = 0; sender < ReplayGuard.SENDERS; sender++) {
-            assertThat(guard.advances(0, sender, 100, 0, 0)).isTrue();
+        for (int sender = 0; sender < ReplayGuard.MAX_SENDERS; sender++) {
+            assertThat(guard.accept(0, sender, 100, 0, 0)).isTrue();
         }
-        assertThat(guard.advances(0, 0, 101, 0, 0)).isTrue();
-        assertThat(guard.advances(0, 1000, 100, 0, 0)).isTrue();
+        assertThat(guard.accept(0, 0, 101, 0, 0)).isTrue();
+        assertThat(guard.accept(0, 1000, 100, 0, 0)).isTrue();
 
-        assertThat(guard.advances(0, 0, 101, 0, 0)).isFalse();
-        assertThat(guard.advances(0, 2, 100, 0, 0)).isFalse();
-        assertThat(guard.advances(0, 1, 100, 0, 0)).isTrue();
+        assertThat(guard.accept(0, 0, 101, 0, 0)).isFalse();
+        assertThat(guard.accept(0, 2, 100, 0, 0)).isFalse();
+        assertThat(guard.accept(0, 1, 100, 0, 0)).isTrue();
     }
 
     @Test

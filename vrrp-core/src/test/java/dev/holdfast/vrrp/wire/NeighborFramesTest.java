@@ -63,8 +63,8 @@ class NeighborFramesTest {
 
     @Test
     void sendsSolicitationToSolicitedNodeGroup() {
-        byte[] frame = NeighborDiscovery.Solicitation.request(
-                MAC, IpAddress.parse("fe80::1"), IpAddress.parse("fd00::1:2:3456"));
+        byte[] frame =
+                NeighborDiscovery.solicitation(MAC, IpAddress.parse("fe80::1"), IpAddress.parse("fd00::1:2:3456"));
 
         // The destination of RFC 2464 and RFC 4291, the source, type 135, the target and the sender's own MAC.
         assertThat(hex(frame))
@@ -167,7 +167,7 @@ class NeighborFramesTest {
         assertThatIllegalArgumentException().isThrownBy(() -> ArpFrame.gratuitousRequest(MAC, ipv6));
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> NeighborDiscovery.unsolicitedAdvertisement(MAC, VIP, false));
-        assertThatIllegalArgumentException().isThrownBy(() -> NeighborDiscovery.Solicitation.request(MAC, ipv6, VIP));
+        assertThatIllegalArgumentException().isThrownBy(() -> NeighborDiscovery.solicitation(MAC, ipv6, VIP));
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> ArpFrame.probe(new byte[5], VIP))
                 .withMessage("a MAC address has 6 bytes, not 5");

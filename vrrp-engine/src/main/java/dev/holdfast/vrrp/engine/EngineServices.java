@@ -22,11 +22,11 @@ import java.util.function.BiPredicate;
  * @param timers creates timers on the event loop
  * @param watches watches descriptors for input
  * @param network the current links and addresses
- * @param vips changes addresses
+ * @param addressInstaller changes addresses
  * @param promotion sets promote_secondaries
- * @param arp announces addresses and asks for other holders
- * @param pacer limits the rate of announcements
- * @param requests reads and changes links
+ * @param neighborSocket announces addresses and asks for other holders
+ * @param rateLimiter limits the rate of announcements
+ * @param netlink reads and changes links
  * @param arpSettings changes the ARP settings of the parent interfaces of virtual MACs
  * @param listener the rest of the agent
  * @param isVirtual whether an address on the named interface is virtual, and so not usable as a source address
@@ -36,11 +36,11 @@ record EngineServices(
         Timers timers,
         DescriptorWatcher watches,
         HostNetwork network,
-        AddressInstaller vips,
+        AddressInstaller addressInstaller,
         SecondaryPromotion promotion,
-        NeighborSendSocket arp,
-        AnnounceRateLimiter pacer,
-        NetlinkClient requests,
+        NeighborSendSocket neighborSocket,
+        AnnounceRateLimiter rateLimiter,
+        NetlinkClient netlink,
         ArpSettings arpSettings,
         SafeListener listener,
         BiPredicate<String, IpAddress> isVirtual)

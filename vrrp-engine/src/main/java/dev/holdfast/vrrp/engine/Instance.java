@@ -52,10 +52,10 @@ import org.slf4j.LoggerFactory;
  */
 final class Instance implements AdvertisementReceiver, Announcer.Owner {
     private static final Logger LOG = LoggerFactory.getLogger(Instance.class);
-    private static final Duration MIN_RIVAL_SPAN = Duration.ofSeconds(10);
+    private static final Duration MIN_RIVAL_RETENTION = Duration.ofSeconds(10);
 
     /** A rival that resigns has stopped on purpose, so its host probably lives on. */
-    private static final Duration RESIGNED_RIVAL_SPAN = Duration.ofMinutes(10);
+    private static final Duration RESIGNED_RIVAL_RETENTION = Duration.ofMinutes(10);
 
     /** A loop that is this late has stalled. */
     private static final long LATE_NANOS = 5_000_000;
@@ -78,7 +78,7 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
     private final AdvertisementPublisher publisher;
     private final AdvertisementAdapter adapter;
     private final LastAdvertisement lastAdvertisement;
-    private final HandoverReporter handovers;
+    private final HandoverTracker handovers;
     private final InstanceErrorLog errorLog;
 
     private final long[] transitions = new long[STATES.length];
@@ -120,10 +120,10 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
         this.conflicts = new AddressConflictProbe(services);
         this.claims = new OtherInterfaceClaims(services, this);
         this.router = new VirtualRouter(settings(spec, null), this::execute);
-        this.publisher = new AdvertisementPublisher(dispatcher, link, router, spec, this::trouble);
-        this.adapter = new AdvertisementAdapter(services, router, publisher, spec, this::trouble);
+        this.publisher = new AdvertisementPublisher(dispatcher, link, router, spec, this::error);
+        this.adapter = new AdvertisementAdapter(services, router, publisher, spec, this::error);
         this.lastAdvertisement = adapter.last();
-        this.handovers = new HandoverReporter(router);
+        this.handovers = new HandoverTracker(router);
         this.timers = List.of(
                 // Every turn begins by running the state machine, so its timer needs no work of its own.
                 timer(router::deadlineNanos, () -> {}),
@@ -137,7 +137,7 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
     }
 
     private Timer timer(LongSupplier deadline, Runnable work) {
-        return services.timers().create(deadline, _ -> turn(work));
+        return services.timers().create(deadline, _ -> runEvent(work));
     }
 
     /**
@@ -183,8 +183,8 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
 
     /** Checks the link first, so that an instance that can't serve starts in FAULT. */
     void start() {
-        turn(() -> {
-            followLink();
+        runEvent(() -> {
+            refreshLink();
             router.start(now);
             repairAddresses();
         });
@@ -192,23 +192,23 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
 
     /** Handles a change of this host's links or addresses. */
     void hostChanged() {
-        turn(this::reconcile);
+        runEvent(this::reconcile);
     }
 
     private void reconcile() {
-        followLink();
+        refreshLink();
         repairAddresses();
         publisher.prepare();
     }
 
     /** Releases what the next spec does not have. Call it before {@link #reconfigure} of any instance, which may take these addresses. */
     void releaseRemoved(InstanceSpec next) {
-        turn(() -> addresses.releaseRemoved(now, next));
+        runEvent(() -> addresses.releaseRemoved(now, next));
     }
 
     /** Applies a new spec for the same virtual router, after {@link #releaseRemoved}. Unchanged parts are not touched. */
     void reconfigure(InstanceSpec changed) {
-        turn(() -> {
+        runEvent(() -> {
             if (changed.priority() != spec.priority() && trackers != null) {
                 // It was computed from the old priority. The trackers will report again.
                 trackers = new EffectivePriority(changed.priority(), trackers.faults(), trackers.inDoubt());
@@ -220,11 +220,11 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
             publisher.configure(changed);
             addresses.configure(changed);
             dispatcher.specChanged();
-            followLink();
+            refreshLink();
             router.reconfigure(now, settings(changed, link.source()));
-            router.standForElection(now);
+            router.resumePreemption(now);
             if (isInMasterState()) {
-                addresses.hold(now);
+                addresses.acquire(now);
             }
             repairAddresses();
             if (isMaster() && !before.containsAll(addresses.all())) {
@@ -235,7 +235,7 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
 
     /** Applies the result of the trackers. */
     void track(EffectivePriority outcome) {
-        turn(() -> {
+        runEvent(() -> {
             trackers = outcome;
             router.priorityChanged(now, outcome.priority());
             router.setInDoubt(outcome.inDoubt());
@@ -253,7 +253,7 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
     void leaveGroup() {
         if (group != null) {
             group = null;
-            turn(() -> router.leaveGroup(now));
+            runEvent(() -> router.leaveGroup(now));
         }
     }
 
@@ -263,12 +263,12 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
     }
 
     /** Starts a turn in which the group drives the state machine. */
-    void beginGroupTurn(long at) {
+    void beginGroupEvent(long at) {
         now = at;
     }
 
     /** Ends the group's turn. */
-    void endGroupTurn() {
+    void endGroupEvent() {
         reportAndUpdate();
     }
 
@@ -286,9 +286,9 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
     }
 
     /** Lets the instance preempt again after a handover. */
-    void standForElection() {
-        if (router.obeysAnyMaster()) {
-            turn(() -> router.standForElection(now));
+    void resumePreemption() {
+        if (router.isPreemptionSuspended()) {
+            runEvent(() -> router.resumePreemption(now));
         }
     }
 
@@ -317,13 +317,13 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
     private CompletableFuture<HandoverResult> handOver(Runnable command) {
         CompletableFuture<HandoverResult> result =
                 handovers.begin(EngineLoop.now(), addresses.all(), lastAdvertisement);
-        turn(command);
+        runEvent(command);
         return result;
     }
 
     /** Stops at once: resigns, releases the addresses and cancels the timers. */
     void stop() {
-        turn(() -> router.stop(now));
+        runEvent(() -> router.stop(now));
         claims.close();
         addresses.close();
         timers.forEach(Timer::cancel);
@@ -336,9 +336,9 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
         now = at;
         try {
             long advertisements = lastAdvertisement.count();
-            RejectReason refused = adapter.receive(at, from);
-            if (refused != null) {
-                return refused;
+            RejectReason rejection = adapter.receive(at, from);
+            if (rejection != null) {
+                return rejection;
             }
             if (isMaster() && lastAdvertisement.count() > advertisements) {
                 rivalHeard();
@@ -363,7 +363,7 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
                 || addresses.all().stream().noneMatch(vip -> vip.address().equals(claim.address()))) {
             return;
         }
-        turn(() -> {
+        runEvent(() -> {
             if (isInMasterState()) {
                 // Also during a handover, because the address owner may return at that moment.
                 dispatcher.openOwnerSocket();
@@ -371,9 +371,9 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
             if (handovers.isRunning()) {
                 handovers.claimed(now, claim.address());
             } else if (isMaster()) {
-                if (conflicts.heard(now, spec, claim)) {
+                if (conflicts.claimReceived(now, spec, claim)) {
                     rivalHeard();
-                    announcer.again(now);
+                    announcer.reannounce(now);
                 }
             }
         });
@@ -391,10 +391,10 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
 
     /** Runs work as one turn (one event) of this instance: first the due timer of the state machine, then the work, then the reports. */
     @Override
-    public void turn(Runnable work) {
+    public void runEvent(Runnable work) {
         now = EngineLoop.now();
         try {
-            catchUp();
+            expireStateMachineTimer();
             work.run();
             publisher.prepare();
         } catch (RuntimeException e) {
@@ -405,7 +405,7 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
 
     private void failed(RuntimeException e) {
         LOG.error("({}) Failed to handle an event", spec.name(), e);
-        trouble("unexpected error: " + e);
+        error("unexpected error: " + e);
     }
 
     /** Ends a turn: updates the deadlines, reports what happened and notifies the group. */
@@ -429,15 +429,15 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
 
     // ---- Faults and the link
 
-    private void followLink() {
-        claims.follow(spec);
+    private void refreshLink() {
+        claims.updateLink(spec);
         if (link.refresh(now, spec)) {
             publisher.forget();
             router.reconfigure(now, settings(spec, link.source()));
         }
         updateFaults();
         if (isMaster()) {
-            publisher.raiseVirtualMac();
+            publisher.bringUpVirtualMac();
         }
     }
 
@@ -475,7 +475,7 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
         }
         String text = String.join("; ", faults());
         if (faulty && wasFaulty && !text.equals(reportedFaults)) {
-            trouble("still in FAULT, but the reason has changed: " + text);
+            error("still in FAULT, but the reason has changed: " + text);
         }
         reportedFaults = text;
     }
@@ -486,18 +486,18 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
         switch (action) {
             case VrrpAction.SendAdvertisement advertisement -> publisher.send(advertisement.priority());
             case VrrpAction.AcquireAddresses _ -> {
-                publisher.raiseVirtualMac();
-                addresses.hold(now);
+                publisher.bringUpVirtualMac();
+                addresses.acquire(now);
                 conflicts.start(now);
             }
             case VrrpAction.ReleaseAddresses _ -> {
                 announcer.cancel();
                 addresses.release(now);
                 dispatcher.closeOwnerSocket();
-                link.lower();
+                link.bringDown();
                 conflicts.stop(spec);
             }
-            case VrrpAction.Announce _ -> announcer.again(now);
+            case VrrpAction.Announce _ -> announcer.reannounce(now);
             case VrrpAction.StateChanged changed -> {
                 if (changed.to() == VrrpState.MASTER) {
                     // It may still hold the addresses from before a handover, but another host has announced them
@@ -538,11 +538,11 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
     /** The instance may take the role again once its advertisements leave this host. */
     private void retrySending() {
         retrySendingAtNanos = Long.MAX_VALUE;
-        if (router.state() != VrrpState.BACKUP || !router.obeysAnyMaster()) {
+        if (router.state() != VrrpState.BACKUP || !router.isPreemptionSuspended()) {
             return;
         }
         if (publisher.sendTest()) {
-            router.standForElection(now);
+            router.resumePreemption(now);
         } else {
             retrySendingAtNanos = now + RETRY_SENDING_NANOS;
         }
@@ -556,7 +556,7 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
         }
         if (!router.holdsAddresses()) {
             // Somebody else may have set it up: it must not send while another host has the role.
-            link.lower();
+            link.bringDown();
         }
         if (addresses.repair(now, isInMasterState())) {
             announcer.start(now);
@@ -581,13 +581,13 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
     }
 
     @Override
-    public boolean isContested() {
-        return conflicts.isOpen(now);
+    public boolean hasConflict() {
+        return conflicts.hasActiveConflict(now);
     }
 
     @Override
     public void announceFailed(VipAddress vip, int failure) {
-        trouble("failed to announce the VIPs on " + spec.deviceOf(vip) + ": " + Errno.describe(failure));
+        error("failed to announce the VIPs on " + spec.deviceOf(vip) + ": " + Errno.describe(failure));
     }
 
     // ---- Reporting
@@ -624,7 +624,7 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
         };
     }
 
-    private void trouble(String message) {
+    private void error(String message) {
         errorLog.report(now, message);
     }
 
@@ -649,9 +649,9 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
                 publisher.resignations(),
                 lastAdvertisement.resignations(),
                 adapter.rejections(),
-                adapter.refusedSenders(EngineLoop.now()),
+                adapter.rejectedSenders(EngineLoop.now()),
                 conflicts.current(),
-                conflicts.found(),
+                conflicts.totalCount(),
                 adapter.clockDifference(EngineLoop.now()),
                 master ? rival() : Optional.empty(),
                 adapter.lastSigner(),
@@ -660,7 +660,7 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
 
     /** The time spans a failover between two other routers. */
     private Optional<IpAddress> rival() {
-        Duration least = lastAdvertisement.priority() == 0 ? RESIGNED_RIVAL_SPAN : MIN_RIVAL_SPAN;
+        Duration least = lastAdvertisement.priority() == 0 ? RESIGNED_RIVAL_RETENTION : MIN_RIVAL_RETENTION;
         long span = Math.max(
                 least.toNanos(),
                 (spec.downTimerAdvertisements() + 2)
@@ -676,7 +676,7 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
      * Runs the state machine first in each turn. After a stall another router may be MASTER, so nothing may be
      * announced, renewed or put back before this check. Waiting advertisements are read before any router counts as silent.
      */
-    private void catchUp() {
+    private void expireStateMachineTimer() {
         long at = now;
         long lateNanos = at - router.deadlineNanos();
         if (lateNanos < 0) {

@@ -81,7 +81,7 @@ final class InstanceManager {
     private final Timers.Timer linkDelayTimer;
     private final Timers.Timer resyncTimer;
     private final SyncGroupManager groups;
-    private final StartUpDelay startUpDelay;
+    private final StartupDelay startupDelay;
 
     private long resyncAtNanos = Long.MAX_VALUE;
     private boolean stopped;
@@ -146,7 +146,7 @@ final class InstanceManager {
                 listener,
                 this::isVirtual);
         this.groups = new SyncGroupManager(listener);
-        this.startUpDelay = new StartUpDelay(loop, () -> instances.values().forEach(Instance::start));
+        this.startupDelay = new StartupDelay(loop, () -> instances.values().forEach(Instance::start));
     }
 
     /**
@@ -190,7 +190,7 @@ final class InstanceManager {
         if (!complete) {
             resync(EngineLoop.now());
         } else if (changed[0]) {
-            followLinks(EngineLoop.now());
+            refreshLinks(EngineLoop.now());
             instances.values().forEach(Instance::hostChanged);
         }
     }
@@ -206,10 +206,10 @@ final class InstanceManager {
         }
         network.clear();
         seen.forEach(network::accept);
-        followLinks(EngineLoop.now());
+        refreshLinks(EngineLoop.now());
     }
 
-    private void followLinks(long now) {
+    private void refreshLinks(long now) {
         network.debounce(now);
         linkDelayTimer.update();
         linkChanges.reportChanges(network, services.listener());
@@ -217,7 +217,7 @@ final class InstanceManager {
 
     /** Applies the link changes whose up or down delay has ended. */
     private void linkDelayEnded(long now) {
-        followLinks(now);
+        refreshLinks(now);
         instances.values().forEach(Instance::hostChanged);
     }
 
@@ -230,7 +230,7 @@ final class InstanceManager {
         } catch (SystemCallException e) {
             resyncAtNanos = now + RESYNC_RETRY_NANOS;
             resyncTimer.update();
-            instances.keySet().forEach(name -> services.listener().trouble(name, String.valueOf(e.getMessage())));
+            instances.keySet().forEach(name -> services.listener().error(name, String.valueOf(e.getMessage())));
         }
     }
 
@@ -243,11 +243,10 @@ final class InstanceManager {
      * another host may hold them.
      */
     private void removeLeftoverAddresses() {
-        for (int i = network.size() - 1; i >= 0; i--) {
-            HostAddress entry = network.entry(i);
+        for (HostAddress entry : network.addresses().reversed()) {
             Link link = network.link(entry.ifindex());
             // The others expire by themselves, unless another agent on this host renews them.
-            if (entry.isOurs()
+            if (entry.isManaged()
                     && entry.isPermanent()
                     && link != null
                     && !network.isVirtualMac(link.index())
@@ -274,7 +273,7 @@ final class InstanceManager {
         virtualAddresses.clear();
         for (InstanceSpec spec : specs) {
             spec.allAddresses()
-                    .forEach(vip -> virtualAddresses.add(new LinkAddress(spec.claimsDeviceOf(vip), vip.address())));
+                    .forEach(vip -> virtualAddresses.add(new LinkAddress(spec.conflictDeviceOf(vip), vip.address())));
         }
 
         if (!leftoversRemoved) {
@@ -308,7 +307,7 @@ final class InstanceManager {
             } else if (!instance.spec().equals(spec)) {
                 instance.reconfigure(spec);
             } else {
-                instance.standForElection();
+                instance.resumePreemption();
             }
             instances.put(spec.name(), instance);
         });
@@ -319,7 +318,7 @@ final class InstanceManager {
                 .filter(instance -> instance.spec().priority() != RouterSettings.OWNER_PRIORITY)
                 .forEach(instance ->
                         instance.track(new EffectivePriority(instance.spec().priority(), List.of(), true)));
-        boolean begun = startUpDelay.set(all.startupDelay(), EngineLoop.now());
+        boolean begun = startupDelay.set(all.startupDelay(), EngineLoop.now());
         // Until then the instances only listen.
         fresh.forEach(begun ? Instance::start : Instance::hostChanged);
     }
@@ -337,7 +336,7 @@ final class InstanceManager {
      */
     private static boolean shareAddressOrPeer(InstanceSpec one, InstanceSpec other) {
         if (one.transport() instanceof Transport.Unicast before && other.transport() instanceof Transport.Unicast) {
-            return before.peers().isEmpty() || before.meets(other.transport());
+            return before.peers().isEmpty() || before.overlaps(other.transport());
         }
         return one.transport() instanceof Transport.Unicast
                 || one.addresses().isEmpty()
@@ -380,7 +379,7 @@ final class InstanceManager {
 
     /** See {@link VrrpEngine#limitAnnouncements}. */
     void limitAnnouncements(int framesPerSecond) {
-        services.pacer().limit(framesPerSecond);
+        services.rateLimiter().limit(framesPerSecond);
     }
 
     void track(String name, EffectivePriority outcome) {
@@ -403,11 +402,11 @@ final class InstanceManager {
         return all(instance.groupMembers().stream().map(Instance::handOver));
     }
 
-    /** See {@link VrrpEngine#standForElection}. */
-    void standForElection(String name) {
+    /** See {@link VrrpEngine#resumePreemption}. */
+    void resumePreemption(String name) {
         Instance instance = instances.get(name);
         if (instance != null) {
-            instance.groupMembers().forEach(Instance::standForElection);
+            instance.groupMembers().forEach(Instance::resumePreemption);
         }
     }
 
@@ -429,7 +428,7 @@ final class InstanceManager {
     }
 
     EngineStatus engineStatus() {
-        return new EngineStatus(groups.status(), startUpDelay.endsAt(EngineLoop.now()));
+        return new EngineStatus(groups.status(), startupDelay.endsAt(EngineLoop.now()));
     }
 
     Map<String, Map<RejectReason, Long>> rejectedByInterface() {

@@ -129,25 +129,18 @@ final class SyncGroupManager {
             if (disbanded) {
                 return;
             }
-            // An iterator would allocate for each packet.
-            for (int i = 0; i < members.size(); i++) {
-                members.get(i).beginGroupTurn(now);
-            }
+            members.forEach(member -> member.beginGroupEvent(now));
             try {
                 sync.settle(now);
             } finally {
-                for (int i = 0; i < members.size(); i++) {
-                    members.get(i).endGroupTurn();
-                }
+                members.forEach(Instance::endGroupEvent);
             }
             reportState(sync.state());
         }
 
         /** Reads the waiting advertisements of all members before any router counts as silent. */
         void drain() {
-            for (int i = 0; i < members.size(); i++) {
-                members.get(i).drainSocket();
-            }
+            members.forEach(Instance::drainSocket);
         }
 
         /** Ends the group. */

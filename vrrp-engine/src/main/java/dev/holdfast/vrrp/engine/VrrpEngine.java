@@ -1,6 +1,5 @@
 package dev.holdfast.vrrp.engine;
 
-import dev.holdfast.vrrp.engine.ffi.SystemCallException;
 import dev.holdfast.vrrp.engine.loop.EngineLoop;
 import dev.holdfast.vrrp.engine.loop.RealTimeScheduling;
 import dev.holdfast.vrrp.engine.neighbors.AnnounceRateLimiter;
@@ -25,8 +24,6 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Runs the virtual routers of this host on one event loop. Thread-safe. Methods that return a future do not block; their work runs on the loop. A
@@ -34,7 +31,7 @@ import org.slf4j.LoggerFactory;
  */
 public class VrrpEngine implements AutoCloseable {
 
-    private static final long CLOSE_LIMIT_SECONDS = 10;
+    private static final long CLOSE_TIMEOUT_SECONDS = 10;
 
     private final EngineLoop loop;
     private final InstanceManager manager;
@@ -111,7 +108,6 @@ public class VrrpEngine implements AutoCloseable {
         return run(() -> manager.limitAnnouncements(framesPerSecond));
     }
 
-
     /** Every instance as it is now, in the order of the configuration. */
     public CompletableFuture<List<InstanceStatus>> status() {
         return loop.call(manager::status);
@@ -141,8 +137,8 @@ public class VrrpEngine implements AutoCloseable {
     }
 
     /** Lets an instance and its sync group preempt again after {@link #handOver}. An unknown name is ignored. */
-    public CompletableFuture<Void> standForElection(String instance) {
-        return run(() -> manager.standForElection(instance));
+    public CompletableFuture<Void> resumePreemption(String instance) {
+        return run(() -> manager.resumePreemption(instance));
     }
 
     /**
@@ -179,7 +175,7 @@ public class VrrpEngine implements AutoCloseable {
     @Override
     public void close() {
         try {
-            stop().get(CLOSE_LIMIT_SECONDS, TimeUnit.SECONDS);
+            stop().get(CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (TimeoutException | ExecutionException e) {

@@ -112,7 +112,7 @@ class EngineOnHostsTest extends TwoEngines {
     void restoresRepeatedlyRemovedAddressOncePerSecond() {
         electWithoutRenewals();
         long beforeTheLastAtOnce = 0;
-        for (int i = 0; i < AddressRepairLimit.AT_ONCE; i++) {
+        for (int i = 0; i < AddressRepairLimit.MAX_UNDELAYED; i++) {
             await().until(() -> net.hasAddress(11, VIP));
             beforeTheLastAtOnce = System.nanoTime();
             net.on(11, "ip addr del 10.77.0.100/24 dev eth0");

@@ -11,7 +11,7 @@ import java.util.List;
 /** An engine in a process of its own, which a test can kill or stop. Prints its transitions. */
 final class EngineProcess {
     private static final String VIRTUAL = "virtual";
-    private static final String FOR_EVER = "for-ever";
+    private static final String INFINITE_LIFETIME = "for-ever";
 
     private EngineProcess() {}
 
@@ -32,7 +32,7 @@ final class EngineProcess {
      * @param kernel the release that it is to take the kernel for
      */
     static Process startOwnerForEver(TestNet net, int host, Path output, String kernel) throws IOException {
-        return start(net, host, output, 255, 100, FOR_EVER, kernel);
+        return start(net, host, output, 255, 100, INFINITE_LIFETIME, kernel);
     }
 
     /** Whether one that writes to that file has said that it is MASTER. */
@@ -71,7 +71,7 @@ final class EngineProcess {
         SpecBuilder spec = spec().priority(Integer.parseInt(args[0])).v3(Duration.ofMillis(Integer.parseInt(args[1])));
         if (args[2].equals(VIRTUAL)) {
             spec.virtualMac();
-        } else if (args[2].equals(FOR_EVER)) {
+        } else if (args[2].equals(INFINITE_LIFETIME)) {
             spec.vipLifetime(Duration.ZERO);
         }
         Runtime.getRuntime().addShutdownHook(new Thread(engine::close));

@@ -136,7 +136,7 @@ class HandoverOnHostsTest {
         }
 
         assertThat(ordered.join()).singleElement().satisfies(result -> {
-            assertThat(result.outcome()).isEqualTo(Outcome.NOBODY_FOLLOWED);
+            assertThat(result.outcome()).isEqualTo(Outcome.NO_SUCCESSOR);
             assertThat(result.state()).isEqualTo(VrrpState.MASTER);
         });
         assertThat(first.transitions).hasSize(before);

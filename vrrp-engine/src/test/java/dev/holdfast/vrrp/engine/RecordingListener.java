@@ -65,7 +65,7 @@ public final class RecordingListener implements EngineListener {
     }
 
     @Override
-    public void trouble(String instance, String message) {
+    public void error(String instance, String message) {
         troubles.add(message);
     }
 }

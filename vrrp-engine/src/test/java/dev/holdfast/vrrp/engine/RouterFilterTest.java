@@ -52,12 +52,12 @@ class RouterFilterTest {
                     int[] own = {1, 51, 255};
                     List<IpAddress> others = OTHERS.get(family);
                     List<List<Integer>> all = new ArrayList<>();
-                    socket.hear(own, others);
+                    socket.setFilter(own, others);
                     all.add(heardOfAll(arena, family, socket));
-                    socket.hear(null, others);
+                    socket.setFilter(null, others);
                     all.add(heardOfAll(arena, family, socket));
                     for (int[] ids : new int[][] {own, null}) {
-                        socket.hear(ids, List.of(others.getFirst(), HOME.get(family)));
+                        socket.setFilter(ids, List.of(others.getFirst(), HOME.get(family)));
                         all.add(heardOfAll(arena, family, socket));
                     }
                     return all;

@@ -37,8 +37,8 @@ public final class SpecBuilder {
     Authentication authentication = new Authentication.None();
     boolean promoteSecondaries = true;
     boolean followsInterface = true;
-    RivalPolicy rivals = RivalPolicy.USUAL;
-    ReceiveChecks checks = ReceiveChecks.USUAL;
+    RivalPolicy rivals = RivalPolicy.DEFAULT;
+    ReceiveChecks checks = ReceiveChecks.DEFAULT;
     Optional<Duration> vipLifetime = Optional.empty();
     Optional<VirtualMac.Transmit> virtualMac = Optional.empty();
     AnnounceSpec announcements = AnnounceSpec.DEFAULT;

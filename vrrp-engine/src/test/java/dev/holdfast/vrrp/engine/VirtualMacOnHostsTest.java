@@ -72,7 +72,7 @@ class VirtualMacOnHostsTest extends TwoEngines {
         return net.on(host, "ip -o link show dev " + link).matches("(?s).*[<,]UP[,>].*");
     }
 
-    private String arp(int host, String setting) {
+    private String neighborSocket(int host, String setting) {
         return net.on(host, "cat /proc/sys/net/ipv4/conf/eth0/" + setting).strip();
     }
 
@@ -193,16 +193,16 @@ class VirtualMacOnHostsTest extends TwoEngines {
                                         .build()))
                 .join();
         awaitState(one, VrrpState.MASTER);
-        assertThat(arp(11, "arp_ignore")).isEqualTo("1");
-        assertThat(arp(11, "arp_announce")).isEqualTo("2");
+        assertThat(neighborSocket(11, "arp_ignore")).isEqualTo("1");
+        assertThat(neighborSocket(11, "arp_announce")).isEqualTo("2");
         assertThat(net.on(11, "ip -4 route")).doesNotContain("vrrp.");
         Engines.apply(one, List.of(spec().v3(TENTH).virtualMac().build())).join();
         assertThat(hasLink(11, "vrrp.52")).isFalse();
-        assertThat(arp(11, "arp_ignore")).isEqualTo("1");
+        assertThat(neighborSocket(11, "arp_ignore")).isEqualTo("1");
         Engines.apply(one, List.of(spec().v3(TENTH).build())).join();
         assertThat(hasLink(11, "vrrp.51")).isFalse();
-        assertThat(arp(11, "arp_ignore")).isEqualTo("0");
-        assertThat(arp(11, "arp_announce")).isEqualTo("1");
+        assertThat(neighborSocket(11, "arp_ignore")).isEqualTo("0");
+        assertThat(neighborSocket(11, "arp_announce")).isEqualTo("1");
         awaitState(one, VrrpState.MASTER);
         assertThat(holds(11, "eth0", VIP)).isTrue();
         assertThat(first.troubles).isEmpty();
@@ -228,8 +228,8 @@ class VirtualMacOnHostsTest extends TwoEngines {
         ping(13, VIP);
         Engines.apply(one, List.of()).join();
         assertThat(hasLink(11, "vrrp.51")).isFalse();
-        assertThat(arp(11, "arp_ignore")).isEqualTo("0");
-        assertThat(arp(11, "arp_announce")).isEqualTo("0");
+        assertThat(neighborSocket(11, "arp_ignore")).isEqualTo("0");
+        assertThat(neighborSocket(11, "arp_announce")).isEqualTo("0");
         assertThat(first.troubles).isEmpty();
     }
 
@@ -247,7 +247,7 @@ class VirtualMacOnHostsTest extends TwoEngines {
         await().until(() -> !killed.isAlive());
         Engines.apply(one, List.of()).join();
         assertThat(hasLink(11, "vrrp.51")).isFalse();
-        assertThat(arp(11, "arp_ignore")).isEqualTo("0");
+        assertThat(neighborSocket(11, "arp_ignore")).isEqualTo("0");
     }
 
     @Test
@@ -261,7 +261,7 @@ class VirtualMacOnHostsTest extends TwoEngines {
         await().until(() -> holds(11, "vrrp.51", VIP));
         ping(13, VIP);
         assertThat(net.on(13, "ip neigh show to " + VIP)).contains("lladdr 00:00:5e:00:01:33");
-        assertThat(arp(11, "arp_ignore")).isEqualTo("1");
+        assertThat(neighborSocket(11, "arp_ignore")).isEqualTo("1");
         net.carrier(11, false);
         awaitState(one, VrrpState.FAULT);
         await().until(() -> !isUp(11, "vrrp.51"));

@@ -87,7 +87,7 @@ public final class HandoverHandler {
         return switch (result.outcome()) {
             case HANDED_OVER ->
                 result.successor().map(Object::toString).orElse("another host") + " took over after " + seconds;
-            case NOBODY_FOLLOWED -> "no other host took over within " + seconds + ", so this host remains MASTER";
+            case NO_SUCCESSOR -> "no other host took over within " + seconds + ", so this host remains MASTER";
             case NOT_MASTER ->
                 "this host is in state " + result.state() + ", not MASTER, so there is nothing to hand over";
             case OWN_ADDRESSES ->

@@ -40,7 +40,7 @@ record NetworkChecks(
     void run() throws InterruptedException {
         List<InterfaceInfo> interfaces;
         try {
-            interfaces = NetworkScan.networkCards();
+            interfaces = NetworkScan.interfaces();
         } catch (EngineException e) {
             results.skip("network interfaces (" + e.getMessage() + ")");
             return;
@@ -133,7 +133,7 @@ record NetworkChecks(
                 + Math.max(1, listenTime.toSeconds()) + " s");
         try {
             Set<ObservedAdvertisement> advertisements =
-                    NetworkScan.overhear(segment.ifindex(), segment.family(), groups, listenTime);
+                    NetworkScan.listen(segment.ifindex(), segment.family(), groups, listenTime);
             specs.forEach(spec -> results.addCheck(OtherRoutersCheck.checkAdvertisements(spec, advertisements, fix)));
         } catch (EngineException e) {
             results.skip("VRRP advertisements on " + specs.getFirst().interfaceName() + " (" + e.getMessage() + ")");

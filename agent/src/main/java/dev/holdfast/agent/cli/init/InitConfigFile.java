@@ -113,7 +113,7 @@ public record InitConfigFile(
         if (settings.version() == 3 && addresses.getFirst().address().family() == IpFamily.IPV4) {
             lines.add("version = 3");
         }
-        if (!settings.interval().equals(ObservedAdvertisement.Settings.USUAL.interval())) {
+        if (!settings.interval().equals(ObservedAdvertisement.Settings.DEFAULT.interval())) {
             lines.add("advert-interval = " + Durations.format(settings.interval()));
         }
         // A JSON string is valid HOCON.

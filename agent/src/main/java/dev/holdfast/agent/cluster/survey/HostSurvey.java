@@ -148,7 +148,7 @@ public record HostSurvey(
     private static HostSurvey of(List<SwarmNode> nodes) {
         return new HostSurvey(
                 HoconLoader.kernelHostName(),
-                NetworkScan.networkCards(),
+                NetworkScan.interfaces(),
                 DefaultGateway.defaultRoute(),
                 nodes.stream().map(SwarmNode::name).distinct().toList(),
                 nodes.stream().flatMap(HostSurvey::address).distinct().toList());
@@ -240,7 +240,7 @@ public record HostSurvey(
             InterfaceInfo nic, IpFamily family, Duration duration) throws InitRefusedException, InterruptedException {
         Transport.Multicast defaultMulticast = new Transport.Multicast(Optional.empty());
         try {
-            return NetworkScan.overhear(nic.index(), family, Set.of(defaultMulticast.group(family)), duration);
+            return NetworkScan.listen(nic.index(), family, Set.of(defaultMulticast.group(family)), duration);
         } catch (EngineException e) {
             throw new InitRefusedException(
                     InitRefusal.CAN_NOT_LISTEN,

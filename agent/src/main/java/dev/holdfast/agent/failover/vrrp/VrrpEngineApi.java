@@ -54,7 +54,7 @@ public interface VrrpEngineApi {
     CompletableFuture<List<HandoverResult>> handOver(Optional<String> instance);
 
     /** Lets an instance preempt again after {@link #handOver}. */
-    CompletableFuture<Void> standForElection(String instance);
+    CompletableFuture<Void> resumePreemption(String instance);
 
     /** Hands over all VIPs, and then stops. */
     CompletableFuture<Void> leave(Duration timeout);

@@ -141,7 +141,7 @@ public final class FirewallProbes {
     }
 
     private FirewallProbePlan plan() {
-        return new FirewallProbePlan(config.get(), swarm.get(), overlayPort.get(), NetworkScan.networkCards());
+        return new FirewallProbePlan(config.get(), swarm.get(), overlayPort.get(), NetworkScan.interfaces());
     }
 
     /**

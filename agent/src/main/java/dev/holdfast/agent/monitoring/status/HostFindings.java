@@ -15,7 +15,7 @@ import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.engine.status.InstanceStatus;
-import dev.holdfast.vrrp.engine.status.InstanceStatus.RefusedSender;
+import dev.holdfast.vrrp.engine.status.InstanceStatus.RejectedSender;
 import dev.holdfast.vrrp.engine.status.VipConflict;
 import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.net.IpAddress;
@@ -185,12 +185,12 @@ public final class HostFindings {
             addFault(vrrp, trackers);
         }
         // Source addresses can be spoofed, so each of these findings names only one sender, as an example.
-        vrrp.refused().stream()
+        vrrp.rejectedSenders().stream()
                 .filter(this::isRewrittenByNat)
                 .findFirst()
                 .ifPresent(sender -> addNatProblem(vrrp.spec(), sender));
         // A stale signature points to a wrong clock, which is reported separately below.
-        vrrp.refused().stream()
+        vrrp.rejectedSenders().stream()
                 .filter(sender -> !isRewrittenByNat(sender) && sender.reason() != RejectReason.HMAC_STALE)
                 .findFirst()
                 .ifPresent(sender -> addRejectedAdvertisements(vrrp.spec(), sender));
@@ -219,7 +219,7 @@ public final class HostFindings {
         add(FindingCode.INSTANCE_FAULT, name, title, detail);
     }
 
-    private void addNatProblem(InstanceSpec spec, RefusedSender sender) {
+    private void addNatProblem(InstanceSpec spec, RejectedSender sender) {
         String title =
                 status.node() + " is rejecting VRRP advertisements for " + spec.name() + " from " + sender.host();
         String detail =
@@ -232,7 +232,7 @@ public final class HostFindings {
         add(FindingCode.ADVERTISEMENTS_REWRITTEN, spec.name(), title, detail, remedy);
     }
 
-    private void addRejectedAdvertisements(InstanceSpec spec, RefusedSender sender) {
+    private void addRejectedAdvertisements(InstanceSpec spec, RejectedSender sender) {
         String detail = describeRejection(sender, spec.name()) + ", so both hosts may own the VIP.";
         String remedy;
         if (status.peers().enabled() && WRONG_KEY_REASONS.contains(sender.reason())) {
@@ -256,7 +256,7 @@ public final class HostFindings {
      * checksum, the signature and the unicast peer check. The last two can fail for other reasons, so they count only
      * if the source is a VIP.
      */
-    private boolean isRewrittenByNat(RefusedSender sender) {
+    private boolean isRewrittenByNat(RejectedSender sender) {
         return switch (sender.reason()) {
             case CHECKSUM -> true;
             case HMAC_BAD, UNKNOWN_PEER ->
@@ -276,7 +276,7 @@ public final class HostFindings {
                 .orElse(status.node());
     }
 
-    private static String describeRejection(RefusedSender sender, String instance) {
+    private static String describeRejection(RejectedSender sender, String instance) {
         String host = sender.host() + " ";
         return switch (sender.reason()) {
             case AUTH_TYPE, AUTH_DATA -> host + "uses a different password for " + instance;

@@ -46,7 +46,7 @@ class DoctorChecksTest {
                 id,
                 priority,
                 Set.copyOf(Arrays.stream(addresses).map(IpAddress::parse).toList()),
-                ObservedAdvertisement.Settings.USUAL);
+                ObservedAdvertisement.Settings.DEFAULT);
     }
 
     @ParameterizedTest

@@ -55,7 +55,7 @@ class InitConfigFileTest {
 
     private static ObservedAdvertisement advertisementWithId(int id) {
         return new ObservedAdvertisement(
-                IpAddress.parse("10.0.0.9"), id, 100, Set.of(), ObservedAdvertisement.Settings.USUAL);
+                IpAddress.parse("10.0.0.9"), id, 100, Set.of(), ObservedAdvertisement.Settings.DEFAULT);
     }
 
     @ParameterizedTest
@@ -170,7 +170,7 @@ class InitConfigFileTest {
                 "eth0.5",
                 /* wireless= */ false,
                 /* virtualRouterId= */ 51,
-                ObservedAdvertisement.Settings.USUAL,
+                ObservedAdvertisement.Settings.DEFAULT,
                 InitDefaults.assignPriorities(List.of("cube01", "cube02.example.org")),
                 peers,
                 unicast,
@@ -283,7 +283,7 @@ class InitConfigFileTest {
                 51,
                 100,
                 Set.of(IpAddress.parse("10.0.0.70"), IpAddress.parse("10.0.0.71"), IpAddress.parse("203.0.113.7")),
-                ObservedAdvertisement.Settings.USUAL);
+                ObservedAdvertisement.Settings.DEFAULT);
         assertThat(InitDefaults.allVirtualAddresses(VipAddress.parse("10.0.0.70/22"), Optional.of(master), HOST))
                 .containsExactly(
                         VipAddress.parse("10.0.0.70/22"),
@@ -307,7 +307,7 @@ class InitConfigFileTest {
                                 51,
                                 masterPriority,
                                 Set.of(),
-                                ObservedAdvertisement.Settings.USUAL),
+                                ObservedAdvertisement.Settings.DEFAULT),
                         nic))
                 .isEqualTo(expectedPriority);
     }

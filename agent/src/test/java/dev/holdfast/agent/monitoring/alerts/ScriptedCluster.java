@@ -543,7 +543,7 @@ public final class ScriptedCluster {
                     ? List.of()
                     : List.of(
                             linkDown ? "interface eth0 has no carrier" : maintenance ? "maintenance" : "node drained");
-            var stranger = new InstanceStatus.RefusedSender(
+            var stranger = new InstanceStatus.RejectedSender(
                     IpAddress.parse("10.0.0." + (100 + now.wall().getEpochSecond() % 29)), RejectReason.HMAC_MISSING);
             var penalty = new TrackerEffect(
                     new TrackerStatus(

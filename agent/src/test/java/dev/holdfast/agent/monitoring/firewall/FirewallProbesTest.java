@@ -42,7 +42,7 @@ class FirewallProbesTest {
                 }"""))
                 .config();
         probes = new FirewallProbes(() -> config, Optional::empty, Optional::empty);
-        ownAddress = NetworkScan.networkCards().stream()
+        ownAddress = NetworkScan.interfaces().stream()
                 .flatMap(card -> card.addresses().stream())
                 .findFirst()
                 .orElseThrow()

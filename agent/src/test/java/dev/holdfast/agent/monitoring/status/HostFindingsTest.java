@@ -19,7 +19,7 @@ import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.vrrp.engine.status.EngineStatus;
 import dev.holdfast.vrrp.engine.status.InstanceStatus;
-import dev.holdfast.vrrp.engine.status.InstanceStatus.RefusedSender;
+import dev.holdfast.vrrp.engine.status.InstanceStatus.RejectedSender;
 import dev.holdfast.vrrp.engine.status.VipConflict;
 import dev.holdfast.vrrp.fsm.TransitionReason;
 import dev.holdfast.vrrp.fsm.VrrpState;
@@ -155,7 +155,7 @@ class HostFindingsTest {
                 /* resignationsSent= */ 0,
                 /* resignationsReceived= */ 0,
                 Map.of(reason, 8L),
-                List.of(new RefusedSender(IpAddress.parse("10.0.0.61"), reason)),
+                List.of(new RejectedSender(IpAddress.parse("10.0.0.61"), reason)),
                 List.of(new VipConflict(spec.addresses().getFirst().address(), "02:00:00:00:00:07", Instant.EPOCH)),
                 /* conflictsFound= */ 1,
                 /* clock= */ Optional.empty(),

@@ -7,7 +7,7 @@ import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.Transport;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.engine.status.InstanceStatus.ClockDifference;
-import dev.holdfast.vrrp.engine.status.InstanceStatus.RefusedSender;
+import dev.holdfast.vrrp.engine.status.InstanceStatus.RejectedSender;
 import dev.holdfast.vrrp.fsm.VirtualRouter;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.wire.AdvertisementReader;
@@ -27,7 +27,7 @@ public final class AdvertisementAdapter {
     private final Consumer<String> errors;
     private final LastAdvertisement last;
     private final RejectCounter rejections = new RejectCounter();
-    private final RefusedSenders refusedSenders = new RefusedSenders();
+    private final RejectedSenders rejectedSenders = new RejectedSenders();
     private InstanceSpec spec;
     private AdvertisementFilter filter;
     private boolean addressesAgree = true;
@@ -66,14 +66,14 @@ public final class AdvertisementAdapter {
         long high = from.sourceHigh();
         long low = from.sourceLow();
         boolean known = last.isFrom(high, low);
-        RejectReason refused = filter.read(from, known, services.network(), publisher.signer());
-        if (refused == RejectReason.OWN_ADDRESS && publisher.isReflection(from)) {
+        RejectReason rejection = filter.read(from, known, services.network(), publisher.signer());
+        if (rejection == RejectReason.OWN_ADDRESS && publisher.isReflection(from)) {
             return null;
         }
-        if (refused != null) {
+        if (rejection != null) {
             // Strangers in the group are no concern of a unicast instance.
-            if (!filter.isOverheard(from) || filter.isPeer(spec.family(), high, low)) {
-                reject(now, refused, high, low, from.hopLimit());
+            if (!filter.isUnexpectedMulticast(from) || filter.isPeer(spec.family(), high, low)) {
+                reject(now, rejection, high, low, from.hopLimit());
             }
         } else if (publisher.signer().isAdvertisement()) {
             AdvertisementReader advertisement = filter.advertisement();
@@ -86,9 +86,9 @@ public final class AdvertisementAdapter {
             router.advertisementReceived(
                     now, advertisement.priority(), spec.family(), high, low, advertisement.intervalNanos());
         } else {
-            publisher.answer();
+            publisher.respond();
         }
-        return refused;
+        return rejection;
     }
 
     /** See {@link AdvertisementReceiver#isAddressee}. */
@@ -119,8 +119,8 @@ public final class AdvertisementAdapter {
     }
 
     /** The senders that were refused within Master_Down_Interval. A host that is silent for longer counts as gone. */
-    public List<RefusedSender> refusedSenders(long now) {
-        return refusedSenders.within(router.masterDownNanos(), now, spec.family());
+    public List<RejectedSender> rejectedSenders(long now) {
+        return rejectedSenders.within(router.masterDownNanos(), now, spec.family());
     }
 
     /** The clock difference in a signed advertisement within Master_Down_Interval. */
@@ -134,24 +134,24 @@ public final class AdvertisementAdapter {
     }
 
     /** Counts a refused datagram and reports it, with a rate limit. */
-    private void reject(long now, RejectReason refused, long high, long low, int ttl) {
-        if (refused == RejectReason.HMAC_STALE) {
+    private void reject(long now, RejectReason rejection, long high, long low, int ttl) {
+        if (rejection == RejectReason.HMAC_STALE) {
             recordClockDifference(now, high, low);
         }
-        if (refused == RejectReason.HMAC_STALE || refused == RejectReason.HMAC_REPLAY) {
-            publisher.ask(now);
+        if (rejection == RejectReason.HMAC_STALE || rejection == RejectReason.HMAC_REPLAY) {
+            publisher.challenge(now);
         }
-        refusedSenders.remember(now, refused, high, low);
-        if (rejections.count(refused, now)) {
+        rejectedSenders.remember(now, rejection, high, low);
+        if (rejections.count(rejection, now)) {
             String from = "from " + new IpAddress(spec.family(), high, low);
-            String detail = switch (refused) {
+            String detail = switch (rejection) {
                 case TTL -> from + ", TTL " + ttl;
                 case FOREIGN_ROUTER ->
                     from + ", which lists none of this instance's VIPs; give each virtual router a unique ID";
                 case HMAC_STALE -> String.valueOf(clock);
                 default -> from;
             };
-            services.listener().rejected(spec.name(), refused, detail);
+            services.listener().rejected(spec.name(), rejection, detail);
         }
     }
 

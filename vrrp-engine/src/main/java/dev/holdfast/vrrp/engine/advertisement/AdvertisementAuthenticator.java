@@ -51,22 +51,22 @@ public final class AdvertisementAuthenticator {
     }
 
     /** Whether an HMAC trailer is allowed; without an HMAC it counts as a wrong length. */
-    boolean understandsTrailers() {
+    boolean acceptsTrailers() {
         return hmac != null;
     }
 
     /** Verifies the message that the reader has just read; null if it is valid. */
     @Nullable
     RejectReason verify(AdvertisementReader advertisement, long sourceHigh, long sourceLow) {
-        RejectReason refused = hmac == null
+        RejectReason rejection = hmac == null
                 ? null
                 : hmac.verify(advertisement, sourceHigh, sourceLow, Math.floorDiv(System.currentTimeMillis(), 1000L));
-        if (hmac != null && refused == null && advertisement.hasTrailer()) {
+        if (hmac != null && rejection == null && advertisement.hasTrailer()) {
             hasSigner = true;
             signerHigh = sourceHigh;
             signerLow = sourceLow;
         }
-        return refused;
+        return rejection;
     }
 
     /** Who last sent a valid signature, since the keys changed. */
@@ -80,18 +80,18 @@ public final class AdvertisementAuthenticator {
     }
 
     /** Makes the next message a challenge; returns false if it can't. */
-    public boolean ask() {
-        return hmac != null && hmac.ask(nextChallenge++);
+    public boolean challenge() {
+        return hmac != null && hmac.challenge(nextChallenge++);
     }
 
     /** Whether it has sent a challenge since its last advertisement. */
-    public boolean hasDoubts() {
-        return hmac != null && hmac.hasAskedSinceLastAdvertisement();
+    public boolean hasChallengedSinceLastAdvertisement() {
+        return hmac != null && hmac.hasChallengedSinceLastAdvertisement();
     }
 
     /** Makes the next message the answer to the challenge just verified; returns false if it can't. */
-    public boolean answer() {
-        return hmac != null && hmac.answer();
+    public boolean respond() {
+        return hmac != null && hmac.respond();
     }
 
     /** After HMAC_STALE: how far the sender's clock is ahead of ours; negative: behind. */

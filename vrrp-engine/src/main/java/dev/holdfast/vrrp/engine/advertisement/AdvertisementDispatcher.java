@@ -65,11 +65,11 @@ public final class AdvertisementDispatcher {
     private boolean ownVridsOnly;
 
     /** Limits rejected advertisements that have the id of a local instance. */
-    private final FloodLimiter refusalLimiter;
+    private final FloodLimiter rejectionLimiter;
 
     private final Set<IpAddress> blockedSenders = new HashSet<>();
-    private long refusedHigh;
-    private long refusedLow;
+    private long lastRejectedHigh;
+    private long lastRejectedLow;
     private int instances;
     private boolean unicastOnly;
     private boolean groupsChanged;
@@ -79,7 +79,7 @@ public final class AdvertisementDispatcher {
     private DescriptorWatcher.@Nullable Watch ownerWatch;
     private @Nullable String fault;
 
-    /** Opens no socket; {@link #follow} does. */
+    /** Opens no socket; {@link #updateLink} does. */
     public AdvertisementDispatcher(AdvertisementServices services, String interfaceName, IpFamily family) {
         this.services = services;
         this.interfaceName = interfaceName;
@@ -87,7 +87,8 @@ public final class AdvertisementDispatcher {
         this.claims = new AddressClaimDispatcher(services, interfaceName);
         this.strayLimiter =
                 new FloodLimiter(services.timers(), () -> setOwnVridsOnly(true), () -> setOwnVridsOnly(false));
-        this.refusalLimiter = new FloodLimiter(services.timers(), this::blockLastRefusedSender, this::unblockSenders);
+        this.rejectionLimiter =
+                new FloodLimiter(services.timers(), this::blockLastRejectedSender, this::unblockSenders);
     }
 
     /** Adds an instance, which then receives the datagrams with its virtual router id. */
@@ -120,8 +121,8 @@ public final class AdvertisementDispatcher {
     }
 
     /** Opens, keeps or reopens the socket, as the link requires. */
-    void follow(@Nullable Link link) {
-        claims.follow(link);
+    void updateLink(@Nullable Link link) {
+        claims.updateLink(link);
         RawSocket current = socket;
         if (current != null && (link == null || link.index() != current.ifindex())) {
             closeSocket();
@@ -140,7 +141,7 @@ public final class AdvertisementDispatcher {
             }
             if (groupsChanged) {
                 unicastOnly = all().allMatch(instance -> instance.spec().transport() instanceof Transport.Unicast);
-                current.hear(groups());
+                current.setGroups(groups());
                 groupsChanged = false;
             }
         } catch (SystemCallException e) {
@@ -165,7 +166,7 @@ public final class AdvertisementDispatcher {
         return Stream.concat(Stream.of(byVrid).filter(Objects::nonNull), sharingVrid.stream());
     }
 
-    /** Notes that an instance's addresses or group changed; the next {@link #follow} applies it. */
+    /** Notes that an instance's addresses or group changed; the next {@link #updateLink} applies it. */
     public void specChanged() {
         // The next claim reopens the socket with the current addresses.
         closeOwnerSocket();
@@ -179,7 +180,7 @@ public final class AdvertisementDispatcher {
         return fault;
     }
 
-    /** Whether {@link #follow} fully succeeded. */
+    /** Whether {@link #updateLink} fully succeeded. */
     boolean isComplete() {
         return fault == null && claims.isComplete();
     }
@@ -245,9 +246,9 @@ public final class AdvertisementDispatcher {
     private void dispatch(long now, RawSocket from) {
         ByteBuffer datagram = from.datagram();
         // The instance checks the TTL, so that it also counts the rejection.
-        RejectReason refused = from.readHeader();
-        if (refused != null) {
-            reject(now, refused, "a datagram of " + datagram.remaining() + " bytes");
+        RejectReason rejection = from.readHeader();
+        if (rejection != null) {
+            reject(now, rejection, "a datagram of " + datagram.remaining() + " bytes");
             return;
         }
         int vrid = AdvertisementReader.peekVirtualRouterId(datagram);
@@ -276,9 +277,9 @@ public final class AdvertisementDispatcher {
         long sourceLow = from.sourceLow();
         boolean onLink = from.hopLimit() == Advertisement.HOP_LIMIT;
         if (instance.received(now, from) != null && onLink) {
-            refusedHigh = sourceHigh;
-            refusedLow = sourceLow;
-            refusalLimiter.countPacket(now);
+            lastRejectedHigh = sourceHigh;
+            lastRejectedLow = sourceLow;
+            rejectionLimiter.countPacket(now);
         }
     }
 
@@ -286,10 +287,10 @@ public final class AdvertisementDispatcher {
      * Blocks the last refused sender, which most likely causes the flood. Its address may be forged. So this is done only where a forger could become
      * MASTER anyway: on this link, and without signed advertisements.
      */
-    private void blockLastRefusedSender() {
-        boolean known = all().anyMatch(instance -> instance.mustNotBlock(refusedHigh, refusedLow));
+    private void blockLastRejectedSender() {
+        boolean known = all().anyMatch(instance -> instance.mustNotBlock(lastRejectedHigh, lastRejectedLow));
         if (!known && blockedSenders.size() < MAX_BLOCKED_SENDERS) {
-            blockedSenders.add(new IpAddress(family, refusedHigh, refusedLow));
+            blockedSenders.add(new IpAddress(family, lastRejectedHigh, lastRejectedLow));
             // The next claim reopens the socket for the other claimants.
             closeOwnerSocket();
             filter();
@@ -313,7 +314,7 @@ public final class AdvertisementDispatcher {
             int[] own = IntStream.range(0, VRIDS)
                     .filter(vrid -> byVrid[vrid] != null)
                     .toArray();
-            open.hear(ownVridsOnly ? own : null, blockedSenders);
+            open.setFilter(ownVridsOnly ? own : null, blockedSenders);
         }
     }
 

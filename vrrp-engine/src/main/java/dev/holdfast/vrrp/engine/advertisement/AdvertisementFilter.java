@@ -57,26 +57,26 @@ public final class AdvertisementFilter {
         long low = from.sourceLow();
         long toHigh = from.destinationHigh();
         long toLow = from.destinationLow();
-        RejectReason refused = checkPath(ownFamily, high, low, toHigh, toLow, from.hopLimit());
-        if (refused == null && network.isOwn(from.ifindex(), ownFamily, high, low)) {
-            refused = RejectReason.OWN_ADDRESS;
+        RejectReason rejection = checkPath(ownFamily, high, low, toHigh, toLow, from.hopLimit());
+        if (rejection == null && network.isHostAddress(from.ifindex(), ownFamily, high, low)) {
+            rejection = RejectReason.OWN_ADDRESS;
         }
-        if (refused == null) {
-            refused = reader.read(from.datagram(), ownFamily, high, low, toHigh, toLow, signer.understandsTrailers());
+        if (rejection == null) {
+            rejection = reader.read(from.datagram(), ownFamily, high, low, toHigh, toLow, signer.acceptsTrailers());
         }
-        if (refused == null) {
-            refused = check(reader, ownFamily, high, low, known);
+        if (rejection == null) {
+            rejection = check(reader, ownFamily, high, low, known);
         }
-        if (refused == null && isOverheard(from) && reader.isForeignRouter(addresses)) {
+        if (rejection == null && isUnexpectedMulticast(from) && reader.isForeignRouter(addresses)) {
             // Even a peer may use this id for another router in the group.
-            refused = RejectReason.FOREIGN_ROUTER;
+            rejection = RejectReason.FOREIGN_ROUTER;
         }
         // Last, because it costs most and remembers the sender.
-        return refused == null ? signer.verify(reader, high, low) : refused;
+        return rejection == null ? signer.verify(reader, high, low) : rejection;
     }
 
     /** Whether it went to a group although this instance uses unicast. */
-    boolean isOverheard(ReceivedDatagram from) {
+    boolean isUnexpectedMulticast(ReceivedDatagram from) {
         return peers != null && IpAddress.isMulticast(ownFamily, from.destinationHigh(), from.destinationLow());
     }
 
@@ -122,9 +122,9 @@ public final class AdvertisementFilter {
         if (advertisement.version() != version) {
             return RejectReason.VERSION;
         }
-        RejectReason refused = advertisement.authenticate(authentication);
-        if (refused != null) {
-            return refused;
+        RejectReason rejection = advertisement.authenticate(authentication);
+        if (rejection != null) {
+            return rejection;
         }
         // RFC 3768 section 7.1; version 3 adopts the interval instead.
         if (version == VrrpVersion.V2 && advertisement.intervalNanos() != intervalNanos) {

@@ -90,13 +90,13 @@ public final class AdvertisementPublisher {
         if (socket == null || from == null || !link.canSend()) {
             return;
         }
-        raiseVirtualMac();
+        bringUpVirtualMac();
         transmit(socket, from, link.sendIfindex(), priority);
     }
 
     /** A virtual MAC is up while MASTER: before the first advertisement, and again if somebody set it down. */
-    public void raiseVirtualMac() {
-        int failure = link.raise();
+    public void bringUpVirtualMac() {
+        int failure = link.bringUp();
         if (failure < 0) {
             errors.accept("failed to set up the virtual MAC: " + Errno.describe(failure));
         }
@@ -114,7 +114,7 @@ public final class AdvertisementPublisher {
     }
 
     /** Sends a challenge to the MASTER. Only a fresh answer distinguishes a wrong clock from a replay. */
-    void ask(long now) {
+    void challenge(long now) {
         RawSocket socket = dispatcher.socket();
         IpAddress from = link.source();
         boolean takesPart = router.state() == VrrpState.BACKUP || router.state() == VrrpState.MASTER;
@@ -122,16 +122,18 @@ public final class AdvertisementPublisher {
             return;
         }
         pauseChallenges(now);
-        if (signer.ask()) {
+        if (signer.challenge()) {
             // Never from a virtual MAC: the switch would take this host for the MASTER.
             transmit(socket, from, socket.ifindex(), router.effectivePriority());
         }
     }
 
     /** Answers a challenge. A MASTER that has resigned repeats the resignation, unless another router may be MASTER by now. */
-    void answer() {
+    void respond() {
         boolean resigned = router.isHandingOver();
-        if (router.state() == VrrpState.MASTER && !(resigned && signer.hasDoubts()) && signer.answer()) {
+        if (router.state() == VrrpState.MASTER
+                && !(resigned && signer.hasChallengedSinceLastAdvertisement())
+                && signer.respond()) {
             send(resigned ? 0 : router.effectivePriority());
         }
     }

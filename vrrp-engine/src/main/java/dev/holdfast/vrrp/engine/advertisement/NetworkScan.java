@@ -32,7 +32,7 @@ public final class NetworkScan {
     private static final int HEADER = 8;
 
     /** One per virtual router id and some more, as a limit against forged routers. */
-    static final int MOST_HEARD = 1024;
+    static final int MAX_OBSERVED = 1024;
 
     private NetworkScan() {}
 
@@ -41,16 +41,16 @@ public final class NetworkScan {
      *
      * @throws EngineException if the kernel does not list them
      */
-    public static List<InterfaceInfo> networkCards() throws EngineException {
+    public static List<InterfaceInfo> interfaces() throws EngineException {
         try (Arena arena = Arena.ofConfined();
-                NetlinkClient requests = new NetlinkClient(new Libc(arena), arena)) {
-            List<InterfaceInfo> cards = new ArrayList<>();
+                NetlinkClient netlink = new NetlinkClient(new Libc(arena), arena)) {
+            List<InterfaceInfo> interfaces = new ArrayList<>();
             Map<Integer, List<VipAddress>> addresses = new HashMap<>();
-            int failure = requests.addresses(address -> addresses
+            int failure = netlink.addresses(address -> addresses
                     .computeIfAbsent(address.ifindex(), _ -> new ArrayList<>())
                     .add(new VipAddress(address.address(), address.prefixLength())));
             if (failure >= 0) {
-                failure = requests.links(link -> cards.add(new InterfaceInfo(
+                failure = netlink.links(link -> interfaces.add(new InterfaceInfo(
                         link.index(),
                         link.name(),
                         link.isUp(),
@@ -58,9 +58,9 @@ public final class NetworkScan {
                         addresses.getOrDefault(link.index(), List.of()))));
             }
             if (failure < 0) {
-                throw new EngineException("cannot list the network interfaces: " + requests.describe(failure));
+                throw new EngineException("cannot list the network interfaces: " + netlink.describe(failure));
             }
-            return cards;
+            return interfaces;
         } catch (SystemCallException e) {
             throw new EngineException(String.valueOf(e.getMessage()));
         }
@@ -70,28 +70,28 @@ public final class NetworkScan {
      * Listens to the advertisements that reach an interface.
      *
      * @param groups the multicast groups to hear
-     * @param howLong at least this long
+     * @param duration at least this long
      * @return one for each sender and virtual router, except those that a firewall drops
      * @throws EngineException if this process may not listen
      */
-    public static Set<ObservedAdvertisement> overhear(
-            int ifindex, IpFamily family, Set<IpAddress> groups, Duration howLong)
+    public static Set<ObservedAdvertisement> listen(
+            int ifindex, IpFamily family, Set<IpAddress> groups, Duration duration)
             throws EngineException, InterruptedException {
         try (Arena arena = Arena.ofConfined();
                 RawSocket socket = RawSocket.open(new Libc(arena), family, ifindex)) {
-            socket.hear(groups);
-            Set<ObservedAdvertisement> heard = new HashSet<>();
-            long end = System.nanoTime() + howLong.toNanos();
+            socket.setGroups(groups);
+            Set<ObservedAdvertisement> observed = new HashSet<>();
+            long end = System.nanoTime() + duration.toNanos();
             while (System.nanoTime() < end) {
                 if (socket.receive() < 0) {
                     Thread.sleep(PAUSE_MILLIS);
                 } else if (socket.readHeader() == null) {
                     IpAddress source = new IpAddress(family, socket.sourceHigh(), socket.sourceLow());
                     boolean unicast = !IpAddress.isMulticast(family, socket.destinationHigh(), socket.destinationLow());
-                    read(source, unicast, socket.hopLimit(), socket.datagram(), heard);
+                    read(source, unicast, socket.hopLimit(), socket.datagram(), observed);
                 }
             }
-            return heard;
+            return observed;
         } catch (SystemCallException e) {
             throw new EngineException(String.valueOf(e.getMessage()));
         }
@@ -99,9 +99,11 @@ public final class NetworkScan {
 
     /** Less strict than the codec, because the scan must also find faulty advertisements. */
     static void read(
-            IpAddress source, boolean unicast, int hopLimit, ByteBuffer message, Set<ObservedAdvertisement> heard) {
+            IpAddress source, boolean unicast, int hopLimit, ByteBuffer message, Set<ObservedAdvertisement> observed) {
         int start = message.position();
-        if (heard.size() == MOST_HEARD || message.remaining() < HEADER || (message.get(start) & 0xF) != ADVERTISEMENT) {
+        if (observed.size() == MAX_OBSERVED
+                || message.remaining() < HEADER
+                || (message.get(start) & 0xF) != ADVERTISEMENT) {
             return;
         }
         int size = source.family().addressBytes();
@@ -120,7 +122,7 @@ public final class NetworkScan {
         byte[] trailer = new byte[message.remaining() - HEADER - count * size];
         message.get(start + HEADER + count * size, trailer);
         Optional<Authentication> authentication = authentication(version == 2 ? fourth : 0, version, trailer);
-        heard.add(new ObservedAdvertisement(
+        observed.add(new ObservedAdvertisement(
                 source,
                 message.get(start + 1) & 0xFF,
                 message.get(start + 2) & 0xFF,

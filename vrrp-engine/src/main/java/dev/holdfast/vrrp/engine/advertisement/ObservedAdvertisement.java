@@ -29,7 +29,7 @@ public record ObservedAdvertisement(
     public record Settings(
             int version, Duration interval, Optional<Authentication> authentication, boolean unicast, int hopLimit) {
         /** Version 2, each second, without a password, by multicast. */
-        public static final Settings USUAL =
+        public static final Settings DEFAULT =
                 new Settings(2, Duration.ofSeconds(1), Optional.of(new Authentication.None()), false);
 
         /** With the hop limit that the protocol demands. */

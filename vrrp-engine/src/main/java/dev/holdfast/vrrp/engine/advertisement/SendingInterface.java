@@ -62,14 +62,14 @@ public final class SendingInterface {
      *
      * @return 0, or -errno
      */
-    public int raise() {
-        return virtual == null ? 0 : virtual.raise();
+    public int bringUp() {
+        return virtual == null ? 0 : virtual.bringUp();
     }
 
     /** Sets the virtual MAC down, if there is one. */
-    public void lower() {
+    public void bringDown() {
         if (virtual != null) {
-            virtual.lower();
+            virtual.bringDown();
         }
     }
 
@@ -110,12 +110,12 @@ public final class SendingInterface {
         int index = link == null ? 0 : link.index();
         boolean changed = index != ifindex;
         ifindex = index;
-        dispatcher.follow(link);
+        dispatcher.updateLink(link);
         // No event reports that descriptors or memory are available again.
         retryAtNanos = dispatcher.isComplete() ? Long.MAX_VALUE : now + RETRY_NANOS;
         if (virtual != null) {
             int before = virtual.ifindex();
-            virtual.follow(link, spec);
+            virtual.updateLink(link, spec);
             changed |= virtual.ifindex() != before;
             // No event reports a change of its settings either.
             retryAtNanos = now + RETRY_NANOS;
@@ -181,7 +181,7 @@ public final class SendingInterface {
         String gone = null;
         for (VipAddress vip : spec.addresses()) {
             List<HostAddress> entries = services.network().find(ifindex, vip.address());
-            if (entries.stream().anyMatch(entry -> !entry.isOurs())) {
+            if (entries.stream().anyMatch(entry -> !entry.isManaged())) {
                 own.add(vip.address());
                 hasOwn = true;
             } else if (entries.isEmpty() && own.contains(vip.address())) {
@@ -244,7 +244,7 @@ public final class SendingInterface {
         Optional<IpAddress> configured = spec.transport().source();
         if (configured.isPresent()) {
             IpAddress address = configured.get();
-            return services.network().isOwn(link.index(), address.family(), address.high(), address.low())
+            return services.network().isHostAddress(link.index(), address.family(), address.high(), address.low())
                     ? address
                     : null;
         }
@@ -257,7 +257,7 @@ public final class SendingInterface {
                     ? !address.isLinkLocal() || usesLinkLocalSource(spec)
                     : (address.isLinkLocal() == usesLinkLocalSource(spec)
                             && (entry.flags() & HostAddress.IFA_F_SECONDARY) == 0);
-            if (!fits || !entry.isUsable() || entry.isOurs()) {
+            if (!fits || !entry.isUsable() || entry.isManaged()) {
                 continue;
             }
             if (services.isVirtual().test(link.name(), address)) {

@@ -119,7 +119,7 @@ public final class Ipv6Layouts {
     }
 
     /** A message for recvmsg(2), which also returns the sender, the destination and the hop limit. */
-    public static final class Inbox {
+    public static final class ReceiveMessage {
         private final MemorySegment message;
         private final MemorySegment sender;
         private final ControlData control;
@@ -128,7 +128,7 @@ public final class Ipv6Layouts {
         private int hopLimit;
 
         /** @param buffer takes the data */
-        public Inbox(Arena arena, MemorySegment buffer) {
+        public ReceiveMessage(Arena arena, MemorySegment buffer) {
             this.sender = arena.allocate(SOCKADDR_IN6);
             this.control = new ControlData(arena);
             this.message = Layouts.message(arena, buffer, sender, control.segment());

@@ -8,7 +8,7 @@ import java.nio.charset.StandardCharsets;
 
 /** Datagrams to Unix sockets, unix(7); the JDK has only stream sockets. */
 public final class UnixDatagram {
-    private static final long SEND_LIMIT_MICROS = 1_000_000;
+    private static final long SEND_TIMEOUT_MICROS = 1_000_000;
 
     private UnixDatagram() {}
 
@@ -27,7 +27,7 @@ public final class UnixDatagram {
             int fd = SystemCallException.check(
                     "cannot open a Unix socket", libc.socket(Linux.AF_UNIX, Linux.SOCK_DGRAM | Linux.SOCK_CLOEXEC, 0));
             try {
-                libc.setsockopt(fd, Linux.SOL_SOCKET, Linux.SO_SNDTIMEO, Layouts.timeval(arena, SEND_LIMIT_MICROS));
+                libc.setsockopt(fd, Linux.SOL_SOCKET, Linux.SO_SNDTIMEO, Layouts.timeval(arena, SEND_TIMEOUT_MICROS));
                 long sent = libc.sendto(fd, data, data.byteSize(), 0, address);
                 if (sent < 0) {
                     throw new SystemCallException("cannot send to " + name, sent);

@@ -50,7 +50,7 @@ public final class AddressInstaller {
     }
 
     /**
-     * A change that the kernel refused.
+     * A change that the kernel dadFailed.
      *
      * @param address which
      * @param change what was tried
@@ -91,7 +91,7 @@ public final class AddressInstaller {
      * Adds every missing address, and adopts an existing one with any prefix. An address that failed duplicate address
      * detection, because the previous MASTER had it, is added again.
      */
-    Outcome hold(Devices devices, List<VipAddress> addresses, int lifetimeSeconds) {
+    Outcome acquire(Devices devices, List<VipAddress> addresses, int lifetimeSeconds) {
         List<VipAddress> missing = addresses.stream()
                 .filter(vip -> !network.uses(devices.ifindexOf(vip), vip.address()))
                 .toList();
@@ -105,15 +105,15 @@ public final class AddressInstaller {
                 outcome.failed().add(new Failure(vip, Change.ADD, -Errno.ENODEV.number()));
                 continue;
             }
-            HostAddress refused =
+            HostAddress dadFailed =
                     network.find(ifindex, vip.address()).stream().findFirst().orElse(null);
-            if (refused != null) {
-                table.remove(ifindex, refused.address(), refused.prefixLength());
-                network.accept(new NetlinkMessage.AddressGone(refused, 0));
+            if (dadFailed != null) {
+                table.remove(ifindex, dadFailed.address(), dadFailed.prefixLength());
+                network.accept(new NetlinkMessage.AddressGone(dadFailed, 0));
             }
-            AddressRequest request = refused == null || refused.isOurs()
+            AddressRequest request = dadFailed == null || dadFailed.isManaged()
                     ? request(entryFor(ifindex, vip), vip, lifetimeSeconds)
-                    : AddressRequest.of(withoutDad(refused), 0);
+                    : AddressRequest.of(withoutDad(dadFailed), 0);
             HostAddress entry = request.entry();
             int result = table.add(request);
             if (result == 0) {
@@ -135,21 +135,17 @@ public final class AddressInstaller {
     /**
      * Renews the lifetime of every existing address that is ours. A DHCP lease is not ours.
      *
-     * @param refused receives failures later
+     * @param onFailure receives the failures asynchronously
      */
-    void renew(Devices devices, List<VipAddress> addresses, int lifetimeSeconds, Consumer<Failure> refused) {
-        // No iterator and no lists: this runs often and rarely has anything to report.
-        for (int j = 0; j < addresses.size(); j++) {
-            VipAddress vip = addresses.get(j);
-            int ifindex = devices.ifindexOf(vip);
-            for (int i = 0; i < network.size(); i++) {
-                HostAddress entry = network.entry(i);
-                if (entry.ifindex() != ifindex || !vip.address().equals(entry.address()) || !entry.isOurs()) {
+    void renew(Devices devices, List<VipAddress> addresses, int lifetimeSeconds, Consumer<Failure> onFailure) {
+        for (VipAddress vip : addresses) {
+            for (HostAddress entry : network.find(devices.ifindexOf(vip), vip.address())) {
+                if (!entry.isManaged()) {
                     continue;
                 }
                 table.renew(request(entry, vip, lifetimeSeconds), result -> {
                     if (result < 0) {
-                        refused.accept(new Failure(vip, Change.RENEW, result));
+                        onFailure.accept(new Failure(vip, Change.RENEW, result));
                     }
                 });
             }
@@ -180,7 +176,7 @@ public final class AddressInstaller {
             // Another device may have only virtual addresses.
             boolean elsewhere = vip.options().device().isPresent() || network.isVirtualMac(ifindex);
             for (HostAddress entry : network.find(ifindex, vip.address())) {
-                if (!entry.isOurs() && (owner || (!elsewhere && isOnlyHostAddress(entry)))) {
+                if (!entry.isManaged() && (owner || (!elsewhere && isOnlyHostAddress(entry)))) {
                     continue;
                 }
                 int result = table.remove(entry.ifindex(), entry.address(), entry.prefixLength());
@@ -228,26 +224,26 @@ public final class AddressInstaller {
     }
 
     /** The host's own address, but without duplicate address detection. */
-    private static HostAddress withoutDad(HostAddress refused) {
+    private static HostAddress withoutDad(HostAddress dadFailed) {
         return new HostAddress(
-                refused.ifindex(),
-                refused.address(),
-                refused.prefixLength(),
-                (refused.flags() & HostAddress.IFA_F_NOPREFIXROUTE) | HostAddress.IFA_F_NODAD,
-                refused.scope(),
-                refused.protocol());
+                dadFailed.ifindex(),
+                dadFailed.address(),
+                dadFailed.prefixLength(),
+                (dadFailed.flags() & HostAddress.IFA_F_NOPREFIXROUTE) | HostAddress.IFA_F_NODAD,
+                dadFailed.scope(),
+                dadFailed.protocol());
     }
 
     private boolean hasPrefix(int ifindex, VipAddress vip) {
         return network.addresses(ifindex, vip.address().family()).stream()
-                .anyMatch(other -> !other.isOurs()
+                .anyMatch(other -> !other.isManaged()
                         && other.prefixLength() == vip.prefixLength()
                         && vip.networkContains(other.address()));
     }
 
     private boolean isOnlyHostAddress(HostAddress entry) {
         return network.addresses(entry.ifindex(), entry.address().family()).stream()
-                        .filter(each -> !each.isOurs())
+                        .filter(each -> !each.isManaged())
                         .count()
                 == 1;
     }

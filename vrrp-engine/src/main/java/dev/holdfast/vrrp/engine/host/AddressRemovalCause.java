@@ -10,7 +10,7 @@ import java.util.stream.Collectors;
 /** Finds out who removed an address, if possible. */
 final class AddressRemovalCause {
     /** Files in /run that show a running network service. Such services remove addresses that they don't know. */
-    private static final Map<String, String> SUSPECTS = new LinkedHashMap<>(Map.of(
+    private static final Map<String, String> NETWORK_MANAGERS = new LinkedHashMap<>(Map.of(
             "systemd/netif/state", "systemd-networkd",
             "NetworkManager/devices", "NetworkManager (an unmanaged device or a static address may help)",
             "dhcpcd/pid", "dhcpcd"));
@@ -37,7 +37,7 @@ final class AddressRemovalCause {
                 return ", removed by process " + port + ", which has since exited";
             }
         }
-        String running = SUSPECTS.entrySet().stream()
+        String running = NETWORK_MANAGERS.entrySet().stream()
                 .filter(suspect -> Files.exists(root.resolve("run").resolve(suspect.getKey())))
                 .map(Map.Entry::getValue)
                 .sorted()

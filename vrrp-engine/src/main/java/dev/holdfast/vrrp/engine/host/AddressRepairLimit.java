@@ -3,7 +3,7 @@ package dev.holdfast.vrrp.engine.host;
 /** Limits the rate of repairs. Pure; times in nanoseconds. */
 public final class AddressRepairLimit {
     /** The number of repairs per window that are not delayed. */
-    public static final int AT_ONCE = 5;
+    public static final int MAX_UNDELAYED = 5;
 
     private static final long WINDOW_NANOS = 10_000_000_000L;
 
@@ -21,7 +21,7 @@ public final class AddressRepairLimit {
 
     /** Whether repairs come so often that they have to wait. */
     boolean isExceeded() {
-        return repairsInWindow >= AT_ONCE;
+        return repairsInWindow >= MAX_UNDELAYED;
     }
 
     /** Records a repair. */

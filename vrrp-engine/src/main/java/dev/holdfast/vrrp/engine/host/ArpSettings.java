@@ -24,7 +24,7 @@ public final class ArpSettings {
      */
     record Values(int ignore, int announce) {
         /** Raises the settings to the minimum needed; stricter values stay. */
-        private Values quiet() {
+        private Values restricted() {
             return new Values(ignore == 0 ? 1 : ignore, Math.max(announce, 2));
         }
 
@@ -64,12 +64,12 @@ public final class ArpSettings {
     }
 
     /** One more virtual MAC on an interface; ends with {@link #release}. */
-    void hold(int ifindex, String interfaceName) {
+    void acquire(int ifindex, String interfaceName) {
         Values original = original(ifindex, interfaceName);
         Entry entry = byInterface.computeIfAbsent(ifindex, _ -> new Entry(original));
         entry.users++;
-        if (entry.users == 1 && !original.equals(original.quiet())) {
-            set(ifindex, original.quiet());
+        if (entry.users == 1 && !original.equals(original.restricted())) {
+            set(ifindex, original.restricted());
         }
     }
 
@@ -89,7 +89,7 @@ public final class ArpSettings {
             if (entry.users > 0) {
                 return false;
             }
-            if (!entry.original.equals(entry.original.quiet())) {
+            if (!entry.original.equals(entry.original.restricted())) {
                 set(inherited.getKey(), entry.original);
             }
             return true;

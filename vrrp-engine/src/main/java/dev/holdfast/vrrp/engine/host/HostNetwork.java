@@ -14,7 +14,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cache of this host's links and addresses, updated from netlink messages. Does no I/O. {@link #isOwn} allocates nothing, because it runs for each
+ * A cache of this host's links and addresses, updated from netlink messages. Does no I/O. {@link #isHostAddress} allocates nothing, because it runs for each
  * datagram.
  */
 public final class HostNetwork {
@@ -55,7 +55,7 @@ public final class HostNetwork {
                 removers.put(address.address(), port);
                 yield addresses.removeIf(address::sameEntry);
             }
-            case NetlinkMessage.Answer _, NetlinkMessage.Done _ -> false;
+            case NetlinkMessage.Ack _, NetlinkMessage.Done _ -> false;
         };
     }
 
@@ -147,56 +147,31 @@ public final class HostNetwork {
 
     /** The addresses of one family on an interface, in the kernel's order. */
     public List<HostAddress> addresses(int ifindex, IpFamily family) {
-        List<HostAddress> found = new ArrayList<>();
-        for (HostAddress address : addresses) {
-            if (address.ifindex() == ifindex && address.address().family() == family) {
-                found.add(address);
-            }
-        }
-        return found;
+        return addresses.stream()
+                .filter(entry -> entry.ifindex() == ifindex && entry.address().family() == family)
+                .toList();
     }
 
-    /** How many addresses there are, for {@link #entry}. */
-    public int size() {
-        return addresses.size();
-    }
-
-    /** The address at an index; allocates nothing. */
-    public HostAddress entry(int index) {
-        return addresses.get(index);
+    /** Returns a copy of all addresses on all interfaces. */
+    public List<HostAddress> addresses() {
+        return List.copyOf(addresses);
     }
 
     /** The entries with that address on an interface: none, one, or several that differ in the prefix length. */
     public List<HostAddress> find(int ifindex, IpAddress address) {
-        List<HostAddress> found = new ArrayList<>();
-        for (HostAddress entry : addresses) {
-            if (entry.ifindex() == ifindex && entry.address().equals(address)) {
-                found.add(entry);
-            }
-        }
-        return found;
+        return addresses.stream()
+                .filter(entry -> entry.ifindex() == ifindex && entry.address().equals(address))
+                .toList();
     }
 
     /** Whether an interface has the address, and it has not failed duplicate address detection. */
     boolean uses(int ifindex, IpAddress address) {
-        for (int i = 0; i < addresses.size(); i++) {
-            HostAddress entry = addresses.get(i);
-            if (entry.ifindex() == ifindex && entry.address().equals(address) && !entry.isDadFailed()) {
-                return true;
-            }
-        }
-        return false;
+        return find(ifindex, address).stream().anyMatch(entry -> !entry.isDadFailed());
     }
 
     /** Whether an interface has the address, with whatever prefix. */
     public boolean has(int ifindex, IpAddress address) {
-        for (int i = 0; i < addresses.size(); i++) {
-            HostAddress entry = addresses.get(i);
-            if (entry.ifindex() == ifindex && entry.address().equals(address)) {
-                return true;
-            }
-        }
-        return false;
+        return !find(ifindex, address).isEmpty();
     }
 
     /**
@@ -204,14 +179,14 @@ public final class HostNetwork {
      *
      * @param ifindex the link that is asked about: a link-local address is valid only on its link
      */
-    public boolean isOwn(int ifindex, IpFamily family, long high, long low) {
+    public boolean isHostAddress(int ifindex, IpFamily family, long high, long low) {
         for (int i = 0; i < addresses.size(); i++) {
             HostAddress entry = addresses.get(i);
             IpAddress address = entry.address();
             if (address.low() == low
                     && address.high() == high
                     && address.family() == family
-                    && !entry.isOurs()
+                    && !entry.isManaged()
                     && (entry.ifindex() == ifindex || !address.isLinkLocal())) {
                 return true;
             }

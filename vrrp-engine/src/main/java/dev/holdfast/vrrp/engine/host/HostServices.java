@@ -12,13 +12,13 @@ public interface HostServices {
     HostNetwork network();
 
     /** Changes addresses. */
-    AddressInstaller vips();
+    AddressInstaller addressInstaller();
 
     /** Sets promote_secondaries. */
     SecondaryPromotion promotion();
 
     /** Reads and changes links. */
-    NetlinkClient requests();
+    NetlinkClient netlink();
 
     /** Changes the ARP settings of interfaces below virtual MACs. */
     ArpSettings arpSettings();

@@ -29,7 +29,7 @@ public final class SecondaryPromotion {
      *
      * @return what went wrong, as text
      */
-    Optional<String> keep(VipKeeper instance, Link link) {
+    Optional<String> acquire(VipKeeper instance, Link link) {
         Set<VipKeeper> instances = instancesByLink.get(link.index());
         if (instances == null) {
             if (Ipv4Conf.PROMOTE_SECONDARIES.read(link.name()) == 0) {
@@ -48,7 +48,7 @@ public final class SecondaryPromotion {
     }
 
     /** Removes an instance; the last one on a link restores the setting. */
-    void leave(VipKeeper instance) {
+    void release(VipKeeper instance) {
         instancesByLink.entrySet().removeIf(entry -> {
             boolean last = entry.getValue().remove(instance) && entry.getValue().isEmpty();
             if (last && changedLinks.remove(entry.getKey())) {

@@ -27,7 +27,7 @@ public final class VipKeeper implements AddressInstaller.Devices {
     private InstanceSpec spec;
     private List<VipAddress> all;
     private final AddressRepairLimit repairs = new AddressRepairLimit();
-    private final AddressRemovalCause remover = new AddressRemovalCause(Path.of("/"));
+    private final AddressRemovalCause removalCause = new AddressRemovalCause(Path.of("/"));
     private long retryAtNanos = Long.MAX_VALUE;
     private final VipLifetime lifetime = new VipLifetime();
 
@@ -97,21 +97,21 @@ public final class VipKeeper implements AddressInstaller.Devices {
     /** Applies a new spec. Whatever it no longer contains is already released. */
     public void configure(InstanceSpec changed) {
         if (!changed.promoteSecondaries()) {
-            services.promotion().leave(this);
+            services.promotion().release(this);
         }
         spec = changed;
         all = allOf(changed);
     }
 
     /** Adds missing addresses and gives existing ones the configured lifetime. */
-    public void hold(long now) {
+    public void acquire(long now) {
         retryAtNanos = Long.MAX_VALUE;
         lastIfindex = defaultIfindex.getAsInt();
         macs = macs();
-        AddressInstaller.Outcome outcome = services.vips().hold(this, all, lifetimeSeconds());
+        AddressInstaller.Outcome outcome = services.addressInstaller().acquire(this, all, lifetimeSeconds());
         reportFailures(now, outcome);
         if (outcome.added().size() < all.size()) {
-            services.vips().renew(this, all, lifetimeSeconds(), this::renewalRefused);
+            services.addressInstaller().renew(this, all, lifetimeSeconds(), this::renewalFailed);
         }
         lifetime.renewed(now, spec);
     }
@@ -120,13 +120,13 @@ public final class VipKeeper implements AddressInstaller.Devices {
     public void renew(long now) {
         renewedLate = lifetime.hasExpired(now, spec);
         if (renewedLate) {
-            errorLog.report(now, join(all) + " " + howItVanished(now, all) + "; restored");
+            errorLog.report(now, join(all) + " " + describeLoss(now, all) + "; restored");
         }
-        services.vips().renew(this, all, lifetimeSeconds(), this::renewalRefused);
+        services.addressInstaller().renew(this, all, lifetimeSeconds(), this::renewalFailed);
         lifetime.renewed(now, spec);
     }
 
-    private void renewalRefused(AddressInstaller.Failure failure) {
+    private void renewalFailed(AddressInstaller.Failure failure) {
         reportFailure(EngineLoop.now(), failure);
     }
 
@@ -140,7 +140,7 @@ public final class VipKeeper implements AddressInstaller.Devices {
         renewedLate = false;
         retryAtNanos = Long.MAX_VALUE;
         if (!isOwner()) {
-            services.vips().releaseUnknown(this, all);
+            services.addressInstaller().releaseUnknown(this, all);
         }
         release(now, all);
     }
@@ -152,17 +152,17 @@ public final class VipKeeper implements AddressInstaller.Devices {
 
     /** Restores the settings that the instance changed. */
     public void close() {
-        services.promotion().leave(this);
+        services.promotion().release(this);
     }
 
     private void release(long now, List<VipAddress> addresses) {
         if (lastIfindex != 0 && lastIfindex != defaultIfindex.getAsInt()) {
             reportFailures(
                     now,
-                    services.vips()
+                    services.addressInstaller()
                             .release(vip -> vip.options().device().isEmpty() ? lastIfindex : 0, addresses, isOwner()));
         }
-        reportFailures(now, services.vips().release(this, addresses, isOwner()));
+        reportFailures(now, services.addressInstaller().release(this, addresses, isOwner()));
     }
 
     /**
@@ -181,9 +181,9 @@ public final class VipKeeper implements AddressInstaller.Devices {
                 retryAtNanos = repairs.nextAtNanos();
                 return false;
             }
-            AddressInstaller.Outcome outcome = services.vips().hold(this, all, lifetimeSeconds());
+            AddressInstaller.Outcome outcome = services.addressInstaller().acquire(this, all, lifetimeSeconds());
             if (!outcome.added().isEmpty()) {
-                reportPutBack(now, outcome.added());
+                reportRestored(now, outcome.added());
                 repairs.repaired(now);
                 if (outcome.added().size() == all.size()) {
                     lifetime.renewed(now, spec);
@@ -194,7 +194,7 @@ public final class VipKeeper implements AddressInstaller.Devices {
             macs = macs();
             return !outcome.added().isEmpty() || !macs.equals(announcedMacs);
         }
-        AddressInstaller.Outcome outcome = services.vips().release(this, all, isOwner());
+        AddressInstaller.Outcome outcome = services.addressInstaller().release(this, all, isOwner());
         if (!outcome.removed().isEmpty()) {
             errorLog.report(
                     now,
@@ -217,12 +217,12 @@ public final class VipKeeper implements AddressInstaller.Devices {
             Link link =
                     vip.address().family() == IpFamily.IPV4 ? services.network().link(ifindexOf(vip)) : null;
             if (link != null) {
-                services.promotion().keep(this, link).ifPresent(failure -> errorLog.report(now, failure));
+                services.promotion().acquire(this, link).ifPresent(failure -> errorLog.report(now, failure));
             }
         }
     }
 
-    private void reportPutBack(long now, List<VipAddress> added) {
+    private void reportRestored(long now, List<VipAddress> added) {
         int port = services.network().removerOf(added.getFirst().address());
         if (renewedLate && port == 0) {
             // The kernel's event about the expiry came after the renewal that reported it.
@@ -230,14 +230,14 @@ public final class VipKeeper implements AddressInstaller.Devices {
         }
         errorLog.report(
                 now,
-                join(added) + " " + howItVanished(now, added)
-                        + (lifetime.hasExpired(now, spec) ? "" : remover.describe(port))
+                join(added) + " " + describeLoss(now, added)
+                        + (lifetime.hasExpired(now, spec) ? "" : removalCause.describe(port))
                         + (repairs.isExceeded()
                                 ? "; it keeps disappearing, and is now restored once per second"
                                 : "; restored"));
     }
 
-    private String howItVanished(long now, List<VipAddress> vanished) {
+    private String describeLoss(long now, List<VipAddress> vanished) {
         return lifetime.hasExpired(now, spec)
                 ? String.format(
                         Locale.ROOT,
@@ -264,7 +264,7 @@ public final class VipKeeper implements AddressInstaller.Devices {
         return isOwner()
                 && all.stream()
                         .flatMap(vip -> services.network().find(defaultIfindex.getAsInt(), vip.address()).stream())
-                        .anyMatch(entry -> !entry.isOurs());
+                        .anyMatch(entry -> !entry.isManaged());
     }
 
     private boolean isOwner() {

@@ -43,7 +43,7 @@ public final class VirtualMacLink {
     private final VirtualMac virtual;
     private int ifindex;
     private int arpParentIfindex;
-    private boolean raised;
+    private boolean isUp;
     private @Nullable RawSocket socket;
     private @Nullable String fault;
     private @Nullable String configureError;
@@ -52,7 +52,7 @@ public final class VirtualMacLink {
     /** Does not create the macvlan yet. */
     public VirtualMacLink(HostServices services, VirtualMac virtual) {
         this.services = services;
-        this.netlink = services.requests();
+        this.netlink = services.netlink();
         this.arp = services.arpSettings();
         this.virtual = virtual;
     }
@@ -77,7 +77,7 @@ public final class VirtualMacLink {
     }
 
     /** Creates the macvlan if needed, provided that the parent interface exists. */
-    public void follow(@Nullable Link base, InstanceSpec spec) {
+    public void updateLink(@Nullable Link base, InstanceSpec spec) {
         fault = null;
         Link link = base == null ? null : findOrCreate(base);
         int index = link == null ? 0 : link.index();
@@ -88,19 +88,19 @@ public final class VirtualMacLink {
             return;
         }
         restrictParentArp(link, base, spec);
-        raised = link.isUp();
+        isUp = link.isUp();
         if (index != ifindex) {
             ifindex = index;
             configure(spec);
             // A killed run left it up. The instance sets it up again as MASTER.
-            lower();
-        } else if (configureError != null || ipv6 != hasFamily(spec, IpFamily.IPV6) || hasStrictFilter()) {
+            bringDown();
+        } else if (configureError != null || ipv6 != hasFamily(spec, IpFamily.IPV6) || hasStrictReversePathFilter()) {
             configure(spec);
         }
     }
 
     /** On RHEL, udev applies the host's sysctl files to each new link, just after it was configured here. No client then reaches the addresses. */
-    private boolean hasStrictFilter() {
+    private boolean hasStrictReversePathFilter() {
         try {
             return !Files.readString(IPV4.resolve(virtual.interfaceName()).resolve("rp_filter"))
                     .startsWith("2");
@@ -117,10 +117,10 @@ public final class VirtualMacLink {
         if (isReusable(link, base)) {
             return link;
         }
-        Optional<VirtualMacAlias> mark = mark(link);
-        if (mark.isEmpty() || mark.get().belongsToOtherProcess()) {
+        Optional<VirtualMacAlias> alias = alias(link);
+        if (alias.isEmpty() || alias.get().belongsToOtherProcess()) {
             fault = "interface " + link.name() + " exists and is not the virtual MAC of this instance"
-                    + mark.map(other -> "; it belongs to process " + other.process() + " (" + other.instance() + ")")
+                    + alias.map(other -> "; it belongs to process " + other.process() + " (" + other.instance() + ")")
                             .orElse("; remove it (ip link del " + link.name() + ") or configure another name");
             return null;
         }
@@ -128,7 +128,7 @@ public final class VirtualMacLink {
         return create(base);
     }
 
-    private static Optional<VirtualMacAlias> mark(Link link) {
+    private static Optional<VirtualMacAlias> alias(Link link) {
         return Optional.ofNullable(link.macvlan()).map(Link.Macvlan::alias).flatMap(VirtualMacAlias::parse);
     }
 
@@ -144,8 +144,8 @@ public final class VirtualMacLink {
             return false;
         }
         return link.index() == ifindex
-                || mark(link)
-                        .map(mark -> !mark.belongsToOtherProcess())
+                || alias(link)
+                        .map(alias -> !alias.belongsToOtherProcess())
                         .orElse(macvlan.alias().isEmpty() && !link.isUp());
     }
 
@@ -153,15 +153,15 @@ public final class VirtualMacLink {
         int result = netlink.addMacvlan(virtual.interfaceName(), virtual.addressBytes(), base.index());
         if (result == 0 || Errno.EEXIST.is(result)) {
             result = netlink.link(
-                    virtual.interfaceName(), made -> services.network().accept(new NetlinkMessage.NewLink(made)));
+                    virtual.interfaceName(), created -> services.network().accept(new NetlinkMessage.NewLink(created)));
         }
-        Link made = services.network().link(virtual.interfaceName());
-        if (result < 0 || made == null) {
+        Link created = services.network().link(virtual.interfaceName());
+        if (result < 0 || created == null) {
             fault = "cannot create the virtual MAC " + virtual.interfaceName() + " on " + base.name() + ": "
                     + netlink.describe(result);
             return null;
         }
-        return made;
+        return created;
     }
 
     /** The parent interface must not answer ARP for addresses on the macvlan. */
@@ -172,25 +172,25 @@ public final class VirtualMacLink {
             arp.release(before);
         }
         if (arpParentIfindex != 0 && arpParentIfindex != before) {
-            mark(link).flatMap(VirtualMacAlias::before).ifPresent(original -> arp.inherit(arpParentIfindex, original));
+            alias(link).flatMap(VirtualMacAlias::before).ifPresent(original -> arp.inherit(arpParentIfindex, original));
         }
         // Save the old settings first, in case this process is killed after the change.
-        mark(link, base, spec);
+        writeAlias(link, base, spec);
         if (arpParentIfindex != 0 && arpParentIfindex != before) {
-            arp.hold(arpParentIfindex, base.name());
+            arp.acquire(arpParentIfindex, base.name());
         }
     }
 
-    private void mark(Link link, Link base, InstanceSpec spec) {
+    private void writeAlias(Link link, Link base, InstanceSpec spec) {
         Optional<ArpSettings.Values> before =
                 arpParentIfindex == 0 ? Optional.empty() : Optional.of(arp.original(arpParentIfindex, base.name()));
-        String alias = new VirtualMacAlias(ProcessHandle.current().pid(), before, spec.name()).toString();
-        if (link.macvlan() != null && !link.macvlan().alias().equals(alias)) {
-            int result = netlink.setAlias(link.index(), alias);
+        String text = new VirtualMacAlias(ProcessHandle.current().pid(), before, spec.name()).toString();
+        if (link.macvlan() != null && !link.macvlan().alias().equals(text)) {
+            int result = netlink.setAlias(link.index(), text);
             if (result < 0) {
                 LOG.warn("Cannot mark interface {} as owned by Holdfast: {}", link.name(), netlink.describe(result));
             } else {
-                services.network().accept(new NetlinkMessage.NewLink(link.withAlias(alias)));
+                services.network().accept(new NetlinkMessage.NewLink(link.withAlias(text)));
             }
         }
     }
@@ -256,13 +256,13 @@ public final class VirtualMacLink {
      *
      * @return 0, or -errno
      */
-    public int raise() {
-        return raised || ifindex == 0 ? 0 : setUp(true);
+    public int bringUp() {
+        return isUp || ifindex == 0 ? 0 : setUp(true);
     }
 
     /** Sets the macvlan down. */
-    public void lower() {
-        if (raised && ifindex != 0) {
+    public void bringDown() {
+        if (isUp && ifindex != 0) {
             setUp(false);
         }
     }
@@ -273,7 +273,7 @@ public final class VirtualMacLink {
             LOG.debug("Cannot set {} {}: {}", interfaceName(), up ? "up" : "down", netlink.describe(result));
             return result;
         }
-        raised = up;
+        isUp = up;
         Link link = services.network().link(virtual.interfaceName());
         if (link != null) {
             services.network().accept(new NetlinkMessage.NewLink(link.withUp(up)));
@@ -301,7 +301,7 @@ public final class VirtualMacLink {
             arpParentIfindex = 0;
         }
         ifindex = 0;
-        raised = false;
+        isUp = false;
         configureError = null;
     }
 
@@ -311,10 +311,10 @@ public final class VirtualMacLink {
         if (macvlan == null) {
             return;
         }
-        mark(link)
+        alias(link)
                 .flatMap(VirtualMacAlias::before)
                 .ifPresent(before -> services.arpSettings().inherit(macvlan.base(), before));
-        int result = services.requests().removeLink(link.index());
+        int result = services.netlink().removeLink(link.index());
         if (result == 0 || Errno.ENODEV.is(result)) {
             services.network().accept(new NetlinkMessage.LinkGone(link.index()));
         }
@@ -324,7 +324,7 @@ public final class VirtualMacLink {
     /** Removes macvlans of earlier runs that no instance needs. */
     public static void removeLeftovers(HostServices services, Iterable<InstanceSpec> wanted) {
         for (Link link : services.network().links()) {
-            if (mark(link).filter(mark -> !mark.belongsToOtherProcess()).isPresent() && !isWanted(link, wanted)) {
+            if (alias(link).filter(alias -> !alias.belongsToOtherProcess()).isPresent() && !isWanted(link, wanted)) {
                 remove(services, link);
             }
         }

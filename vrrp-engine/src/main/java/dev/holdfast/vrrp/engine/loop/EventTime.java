@@ -11,18 +11,18 @@ import java.util.function.LongSupplier;
  */
 public final class EventTime {
     /** Smaller differences come from reading two clocks. Ignoring them keeps the reported time stable. */
-    private static final Duration STEP = Duration.ofSeconds(1);
+    private static final Duration MIN_CLOCK_STEP = Duration.ofSeconds(1);
 
     private final InstantSource wall;
     private final LongSupplier monotonic;
     private final long nanos;
-    private Instant shown;
+    private Instant reported;
 
     EventTime(InstantSource wall, LongSupplier monotonic) {
         this.wall = wall;
         this.monotonic = monotonic;
         this.nanos = monotonic.getAsLong();
-        this.shown = wall.instant();
+        this.reported = wall.instant();
     }
 
     /** The current moment. */
@@ -34,9 +34,9 @@ public final class EventTime {
     public Instant onWallClock() {
         Instant exact = wall.instant().minusNanos(monotonic.getAsLong() - nanos);
         // Not Duration.abs(): it initializes BigDecimal, which stalled the event loop for up to 70 ms.
-        if (Math.abs(Duration.between(shown, exact).toMillis()) >= STEP.toMillis()) {
-            shown = exact;
+        if (Math.abs(Duration.between(reported, exact).toMillis()) >= MIN_CLOCK_STEP.toMillis()) {
+            reported = exact;
         }
-        return shown;
+        return reported;
     }
 }

@@ -44,7 +44,7 @@ public final class AddressClaimDispatcher {
         private List<IpAddress> addresses() {
             return instances.stream()
                     .flatMap(instance -> instance.addresses().stream()
-                            .filter(vip -> instance.spec().claimsDeviceOf(vip).equals(interfaceName)))
+                            .filter(vip -> instance.spec().conflictDeviceOf(vip).equals(interfaceName)))
                     .map(VipAddress::address)
                     .filter(address -> address.family() == family)
                     .toList();
@@ -98,7 +98,7 @@ public final class AddressClaimDispatcher {
         }
     }
 
-    /** Opens no sockets; {@link #follow} does. */
+    /** Opens no sockets; {@link #updateLink} does. */
     public AddressClaimDispatcher(NeighborServices services, String interfaceName) {
         this.services = services;
         this.interfaceName = interfaceName;
@@ -123,7 +123,7 @@ public final class AddressClaimDispatcher {
     }
 
     /** Opens, keeps or reopens the sockets and updates their filters. VRRP also works without them. */
-    public void follow(@Nullable Link link) {
+    public void updateLink(@Nullable Link link) {
         int index = link == null ? 0 : link.index();
         if (index != ifindex) {
             close();
@@ -144,12 +144,12 @@ public final class AddressClaimDispatcher {
                 lastError = e.getMessage();
                 String message = "cannot check for VIP conflicts: " + lastError;
                 instances.forEach(
-                        instance -> services.listener().trouble(instance.spec().name(), message));
+                        instance -> services.listener().error(instance.spec().name(), message));
             }
         }
     }
 
-    /** Whether the last {@link #follow} got its sockets, if it wanted any. */
+    /** Whether the last {@link #updateLink} got its sockets, if it wanted any. */
     public boolean isComplete() {
         return lastError == null;
     }

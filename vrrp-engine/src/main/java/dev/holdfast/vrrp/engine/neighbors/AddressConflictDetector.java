@@ -86,7 +86,7 @@ final class AddressConflictDetector {
     }
 
     /** Whether there is a conflict, and the other host has answered the last probe. */
-    boolean isOpen(long now) {
+    boolean hasActiveConflict(long now) {
         for (Claims known : claims.values()) {
             if (known.conflict != null && now - known.lastNanos <= PROBE_NANOS + ANSWER_NANOS) {
                 return true;

@@ -53,14 +53,14 @@ public final class AddressConflictProbe {
         }
         // Ignore send errors: another probe follows, and a link that is down is reported elsewhere.
         for (VipAddress vip : addresses) {
-            Link link = services.network().link(spec.claimsDeviceOf(vip));
+            Link link = services.network().link(spec.conflictDeviceOf(vip));
             if (link != null && link.mac() != 0) {
                 switch (vip.address().family()) {
-                    case IPV4 -> services.arp().probe(link.index(), link.macBytes(), vip.address());
+                    case IPV4 -> services.neighborSocket().probe(link.index(), link.macBytes(), vip.address());
                     case IPV6 -> {
                         IpAddress linkLocal = linkLocal(link);
                         if (linkLocal != null) {
-                            services.arp().solicit(link.index(), link.macBytes(), linkLocal, vip.address());
+                            services.neighborSocket().solicit(link.index(), link.macBytes(), linkLocal, vip.address());
                         }
                     }
                 }
@@ -88,7 +88,7 @@ public final class AddressConflictProbe {
      * @return whether to defend the address (RFC 5227 section 2.4). Only the first claim after a pause is answered,
      *     because an endless exchange would harm the neighbors more
      */
-    public boolean heard(long now, InstanceSpec spec, AddressClaim claim) {
+    public boolean claimReceived(long now, InstanceSpec spec, AddressClaim claim) {
         IpAddress address = claim.address();
         boolean first = !detector.isClaimed(now, address);
         @Nullable
@@ -105,8 +105,8 @@ public final class AddressConflictProbe {
     }
 
     /** Whether there is a conflict now. */
-    public boolean isOpen(long now) {
-        return detector.isOpen(now);
+    public boolean hasActiveConflict(long now) {
+        return detector.hasActiveConflict(now);
     }
 
     /** The current conflicts. */
@@ -115,7 +115,7 @@ public final class AddressConflictProbe {
     }
 
     /** How many conflicts were found so far. */
-    public long found() {
+    public long totalCount() {
         return detector.count();
     }
 }

@@ -32,14 +32,14 @@ public final class AnnounceRateLimiter {
     }
 
     /** One address to be announced for one instance. */
-    record Waiting(Sender voice, VipAddress vip, long intervalNanos) {}
+    record Announcement(Sender sender, VipAddress vip, long intervalNanos) {}
 
-    private record LaneKey(String interfaceName, IpFamily family) {}
+    private record QueueKey(String interfaceName, IpFamily family) {}
 
     /** Gratuitous ARP, or neighbor advertisements, on one interface. */
-    private static final class Lane {
-        private final ArrayDeque<Waiting> initial = new ArrayDeque<>();
-        private final ArrayDeque<Waiting> repetitions = new ArrayDeque<>();
+    private static final class InterfaceQueue {
+        private final ArrayDeque<Announcement> initial = new ArrayDeque<>();
+        private final ArrayDeque<Announcement> repetitions = new ArrayDeque<>();
         private long freeAtNanos = Long.MIN_VALUE;
 
         boolean isEmpty() {
@@ -54,8 +54,8 @@ public final class AnnounceRateLimiter {
     private static final long REFRESH_NANOS = 20_000_000;
 
     private final Timers.Timer timer;
-    private final TokenBucket budget = new TokenBucket(DEFAULT_PER_SECOND);
-    private final Map<LaneKey, Lane> lanes = new LinkedHashMap<>();
+    private final TokenBucket tokens = new TokenBucket(DEFAULT_PER_SECOND);
+    private final Map<QueueKey, InterfaceQueue> queues = new LinkedHashMap<>();
     private long refreshedUntilNanos = Long.MIN_VALUE;
 
     /** Starts with the default rate limit. */
@@ -69,19 +69,19 @@ public final class AnnounceRateLimiter {
      * @throws IllegalArgumentException if it is out of range, see {@link TokenBucket}
      */
     public void limit(int framesPerSecond) {
-        budget.limit(framesPerSecond);
+        tokens.limit(framesPerSecond);
         timer.update();
     }
 
     /** Announces at once if the limits allow it, else queues. Call it during a turn of an instance that is MASTER. */
-    void announce(long now, boolean initial, String interfaceName, Waiting announcement) {
-        Lane lane = lanes.computeIfAbsent(
-                new LaneKey(interfaceName, announcement.vip().address().family()), _ -> new Lane());
-        boolean first = initial ? lane.initial.isEmpty() : lane.isEmpty();
-        if (first && lane.freeAtNanos <= now && budget.readyNanos() <= now) {
-            sent(now, lane, announcement, announcement.voice().send(announcement.vip()));
+    void announce(long now, boolean initial, String interfaceName, Announcement announcement) {
+        InterfaceQueue queue = queues.computeIfAbsent(
+                new QueueKey(interfaceName, announcement.vip().address().family()), _ -> new InterfaceQueue());
+        boolean first = initial ? queue.initial.isEmpty() : queue.isEmpty();
+        if (first && queue.freeAtNanos <= now && tokens.readyNanos() <= now) {
+            sent(now, queue, announcement, announcement.sender().send(announcement.vip()));
         } else {
-            (initial ? lane.initial : lane.repetitions).add(announcement);
+            (initial ? queue.initial : queue.repetitions).add(announcement);
             timer.update();
         }
     }
@@ -97,60 +97,60 @@ public final class AnnounceRateLimiter {
         return turn;
     }
 
-    private void sent(long now, Lane lane, Waiting announcement, int frames) {
+    private void sent(long now, InterfaceQueue queue, Announcement announcement, int frames) {
         if (frames > 0) {
-            budget.spend(now, frames);
-            lane.freeAtNanos = now + announcement.intervalNanos();
+            tokens.spend(now, frames);
+            queue.freeAtNanos = now + announcement.intervalNanos();
         }
     }
 
     /** Drops the queued announcements of an instance. */
     void forget(Sender sender) {
-        for (Lane lane : lanes.values()) {
-            lane.initial.removeIf(waiting -> waiting.voice().equals(sender));
-            lane.repetitions.removeIf(waiting -> waiting.voice().equals(sender));
+        for (InterfaceQueue queue : queues.values()) {
+            queue.initial.removeIf(waiting -> waiting.sender().equals(sender));
+            queue.repetitions.removeIf(waiting -> waiting.sender().equals(sender));
         }
     }
 
     /** Whether an instance has queued announcements. */
     boolean hasQueued(Sender sender) {
-        return lanes.values().stream()
-                .anyMatch(lane -> contains(lane.initial, sender) || contains(lane.repetitions, sender));
+        return queues.values().stream()
+                .anyMatch(queue -> contains(queue.initial, sender) || contains(queue.repetitions, sender));
     }
 
-    private static boolean contains(Collection<Waiting> queue, Sender sender) {
-        return queue.stream().anyMatch(waiting -> waiting.voice().equals(sender));
+    private static boolean contains(Collection<Announcement> queue, Sender sender) {
+        return queue.stream().anyMatch(waiting -> waiting.sender().equals(sender));
     }
 
     private long deadlineNanos() {
         long free = Long.MAX_VALUE;
-        for (Lane lane : lanes.values()) {
-            if (!lane.isEmpty()) {
-                free = Math.min(free, lane.freeAtNanos);
+        for (InterfaceQueue queue : queues.values()) {
+            if (!queue.isEmpty()) {
+                free = Math.min(free, queue.freeAtNanos);
             }
         }
-        return free == Long.MAX_VALUE ? free : Math.max(free, budget.readyNanos());
+        return free == Long.MAX_VALUE ? free : Math.max(free, tokens.readyNanos());
     }
 
     private void sendDue(long now) {
-        while (budget.readyNanos() <= now) {
-            Lane lane = next(now, true);
-            boolean initial = lane != null;
-            if (lane == null) {
-                lane = next(now, false);
+        while (tokens.readyNanos() <= now) {
+            InterfaceQueue queue = next(now, true);
+            boolean initial = queue != null;
+            if (queue == null) {
+                queue = next(now, false);
             }
-            if (lane == null) {
+            if (queue == null) {
                 return;
             }
-            Waiting waiting = (initial ? lane.initial : lane.repetitions).remove();
-            sent(now, lane, waiting, waiting.voice().sendQueued(waiting.vip()));
+            Announcement waiting = (initial ? queue.initial : queue.repetitions).remove();
+            sent(now, queue, waiting, waiting.sender().sendQueued(waiting.vip()));
         }
     }
 
-    private @Nullable Lane next(long now, boolean initial) {
-        for (Lane lane : lanes.values()) {
-            if (lane.freeAtNanos <= now && !(initial ? lane.initial : lane.repetitions).isEmpty()) {
-                return lane;
+    private @Nullable InterfaceQueue next(long now, boolean initial) {
+        for (InterfaceQueue queue : queues.values()) {
+            if (queue.freeAtNanos <= now && !(initial ? queue.initial : queue.repetitions).isEmpty()) {
+                return queue;
             }
         }
         return null;

@@ -1,117 +1,144 @@
 package dev.holdfast.vrrp.engine.neighbors;
 
 import dev.holdfast.vrrp.engine.spec.AnnounceSpec;
+import org.jspecify.annotations.Nullable;
 
 /**
- * When to announce: a burst that begins at once, a second one some time later, and a refresh whenever nothing has been
- * sent for long. Pure; times in nanoseconds.
+ * Decides when a MASTER announces its VIPs by gratuitous ARP or unsolicited neighbor advertisements. Announcements are
+ * sent in bursts, because a single packet may be lost. With the default settings, the schedule is:
+ *
+ * <ol>
+ *   <li>An initial burst of five announcements, 100 ms apart, as soon as the instance becomes MASTER.
+ *   <li>A follow-up burst 5 s later, for neighbors that missed the first one.
+ *   <li>A refresh whenever nothing has been announced for 1 s.
+ * </ol>
+ *
+ * <p>This class performs no I/O. All times are in nanoseconds.
  */
 public final class AnnounceSchedule {
-    /** What is due. */
+    /** The kind of announcement that is due, which determines its precedence in the {@link AnnounceRateLimiter}. */
     public enum Due {
         NOTHING,
-        /** A burst begins: the neighbors don't know yet. */
-        NEWS,
-        /** A repetition within a burst. */
+        /** The first announcement after a change, which the neighbors need in order to reach the VIPs. */
+        INITIAL,
+        /** A repetition, in case earlier announcements were lost. */
         REPETITION,
-        /** A periodic refresh, in case caches have become wrong. */
+        /** A periodic refresh, in case a neighbor has cached another host's MAC address. */
         REFRESH
+    }
+
+    /**
+     * The announcements of a burst that have not been sent yet.
+     *
+     * @param kind the kind of the next announcement
+     * @param atNanos when the next announcement is due
+     * @param remaining the number of announcements, at least 1
+     */
+    private record Burst(Due kind, long atNanos, int remaining) {
+        boolean isDue(long now) {
+            return now - atNanos >= 0;
+        }
+
+        /** Returns the rest of the burst after one announcement, without any that are overdue, or null at its end. */
+        @Nullable
+        Burst advance(long now, long spacingNanos) {
+            long steps = spacingNanos == 0 ? 1 : 1 + (now - atNanos) / spacingNanos;
+            if (steps >= remaining) {
+                return null;
+            }
+            Due nextKind = kind == Due.INITIAL ? Due.REPETITION : kind;
+            return new Burst(nextKind, atNanos + steps * spacingNanos, remaining - (int) steps);
+        }
     }
 
     private static final long NEVER = Long.MAX_VALUE;
 
     private AnnounceSpec spec;
-    private boolean begun;
-
-    /** The number of announcements left in the running burst. */
-    private int left;
-
-    private long nextNanos;
-    private Due next = Due.NOTHING;
-
-    private long secondNanos = NEVER;
-    private int secondRepeat;
-    private long lastNanos;
+    private boolean started;
+    private @Nullable Burst current;
+    private @Nullable Burst followUp;
+    private long lastSentNanos;
 
     public AnnounceSchedule(AnnounceSpec spec) {
         this.spec = spec;
     }
 
-    /** Applies new settings; a running burst finishes with the old ones. */
+    /** Applies new settings. Bursts that are already scheduled keep their number of announcements. */
     public void configure(AnnounceSpec changed) {
         spec = changed;
     }
 
-    /** Starts a burst for newly added addresses; the first announcement is due now. */
+    /** Starts the schedule from the beginning, because VIPs were added. The first announcement is due immediately. */
     public void start(long now) {
-        begin(now, spec.repeat());
-        secondRepeat = spec.repeat();
-        secondNanos = spec.delay().isZero() ? NEVER : now + spec.delay().toNanos();
+        started = true;
+        current = new Burst(Due.INITIAL, now, spec.repeat());
+        followUp = spec.delay().isZero()
+                ? null
+                : new Burst(Due.REPETITION, now + spec.delay().toNanos(), spec.repeat());
     }
 
     /**
-     * Restarts the announcements because another host claimed the addresses. It keeps the spacing to the last
-     * announcement, because a rival may advertise 100 times a second.
+     * Schedules new bursts because another host has claimed the VIPs, or starts the schedule if it is not running. This
+     * never reduces the number of pending announcements.
      */
-    public void again(long now) {
-        if (!begun) {
+    public void reannounce(long now) {
+        if (!started) {
             start(now);
-        } else if (spec.lowerPriorityRepeat() > 0) {
-            long at = Math.max(now, lastNanos + spec.spacing().toNanos());
-            begin(at, Math.max(left, spec.lowerPriorityRepeat()));
-            if (!spec.lowerPriorityDelay().isZero()) {
-                secondRepeat = Math.max(secondNanos == NEVER ? 0 : secondRepeat, spec.lowerPriorityRepeat());
-                secondNanos = at + spec.lowerPriorityDelay().toNanos();
-            }
+            return;
+        }
+        int repeat = spec.lowerPriorityRepeat();
+        if (repeat == 0) {
+            return;
+        }
+        // Keep the spacing, because the other host may trigger this 100 times per second.
+        long at = Math.max(now, lastSentNanos + spec.spacing().toNanos());
+        current = new Burst(Due.INITIAL, at, Math.max(remaining(current), repeat));
+        if (!spec.lowerPriorityDelay().isZero()) {
+            long followUpAt = at + spec.lowerPriorityDelay().toNanos();
+            followUp = new Burst(Due.REPETITION, followUpAt, Math.max(remaining(followUp), repeat));
         }
     }
 
-    private void begin(long at, int repeat) {
-        begun = true;
-        left = repeat;
-        nextNanos = at;
-        next = Due.NEWS;
+    private static int remaining(@Nullable Burst burst) {
+        return burst == null ? 0 : burst.remaining();
     }
 
-    /** Nothing is due any more. */
+    /** Cancels all announcements, including refreshes. */
     public void cancel() {
-        begun = false;
-        left = 0;
-        secondNanos = NEVER;
+        started = false;
+        current = null;
+        followUp = null;
     }
 
-    /** When {@link #take} will next have something; {@link Long#MAX_VALUE}: never. */
+    /** Returns when the next announcement is due, or {@link Long#MAX_VALUE} if none is scheduled. */
     public long deadlineNanos() {
-        return Math.min(left > 0 ? nextNanos : NEVER, Math.min(secondNanos, refreshNanos()));
+        long next = current == null ? refreshAtNanos() : current.atNanos();
+        return followUp == null ? next : Math.min(next, followUp.atNanos());
     }
 
-    /** No refresh is due while a burst is running. */
-    private long refreshNanos() {
-        return !begun || left > 0 || spec.refresh().isZero()
-                ? NEVER
-                : lastNanos + spec.refresh().toNanos();
+    private long refreshAtNanos() {
+        return started && !spec.refresh().isZero()
+                ? lastSentNanos + spec.refresh().toNanos()
+                : NEVER;
     }
 
-    /** Returns what is due, once. Missed announcements are not sent all at once. */
-    public Due take(long now) {
-        if (deadlineNanos() == NEVER || now - deadlineNanos() < 0) {
+    /** Returns the announcement that is due, if any, and records it as sent. */
+    public Due poll(long now) {
+        long deadline = deadlineNanos();
+        if (deadline == NEVER || now - deadline < 0) {
             return Due.NOTHING;
         }
-        if (left == 0 || now - nextNanos < 0) {
-            boolean second = secondNanos != NEVER && now - secondNanos >= 0;
-            left = second ? secondRepeat : spec.refreshRepeat();
-            nextNanos = second ? secondNanos : now;
-            next = second ? Due.REPETITION : Due.REFRESH;
-            secondNanos = second ? NEVER : secondNanos;
+        Burst burst;
+        if (current != null && current.isDue(now)) {
+            burst = current;
+        } else if (followUp != null && followUp.isDue(now)) {
+            burst = followUp;
+            followUp = null;
+        } else {
+            burst = new Burst(Due.REFRESH, now, spec.refreshRepeat());
         }
-        Due due = next;
-        next = due == Due.NEWS ? Due.REPETITION : due;
-        lastNanos = now;
-        long spacing = spec.spacing().toNanos();
-        do {
-            left--;
-            nextNanos += spacing;
-        } while (spacing > 0 && left > 0 && now - nextNanos >= 0);
-        return due;
+        current = burst.advance(now, spec.spacing().toNanos());
+        lastSentNanos = now;
+        return burst.kind();
     }
 }

@@ -25,10 +25,10 @@ public final class Announcer implements AnnounceRateLimiter.Sender {
         boolean isMaster();
 
         /** Whether another host is known to hold its addresses too. */
-        boolean isContested();
+        boolean hasConflict();
 
         /** Runs work after the instance has updated its state. */
-        void turn(Runnable work);
+        void runEvent(Runnable work);
 
         /** Reports -errno of an announcement that could not be sent. */
         void announceFailed(VipAddress vip, int failure);
@@ -63,11 +63,11 @@ public final class Announcer implements AnnounceRateLimiter.Sender {
      * Announces again because another host claimed the addresses. The first call after {@link #cancel} acts as a start.
      * Adds nothing while announcements are queued, so a rival can't make the queue grow without limit.
      */
-    public void again(long now) {
-        if (services.pacer().hasQueued(this)) {
+    public void reannounce(long now) {
+        if (services.rateLimiter().hasQueued(this)) {
             return;
         }
-        schedule.again(now);
+        schedule.reannounce(now);
         announceDue(now);
     }
 
@@ -75,7 +75,7 @@ public final class Announcer implements AnnounceRateLimiter.Sender {
     public void cancel() {
         schedule.cancel();
         refreshAtNanos = Long.MAX_VALUE;
-        services.pacer().forget(this);
+        services.rateLimiter().forget(this);
     }
 
     /** When {@link #announceDue} has something to send; {@link Long#MAX_VALUE}: never. */
@@ -89,18 +89,18 @@ public final class Announcer implements AnnounceRateLimiter.Sender {
             cancel();
             return;
         }
-        for (Due due = schedule.take(now); due != Due.NOTHING; due = schedule.take(now)) {
+        for (Due due = schedule.poll(now); due != Due.NOTHING; due = schedule.poll(now)) {
             if (due != Due.REFRESH) {
-                announce(now, due == Due.NEWS);
+                announce(now, due == Due.INITIAL);
             } else if (refreshAtNanos == Long.MAX_VALUE) {
-                refreshAtNanos = services.pacer()
+                refreshAtNanos = services.rateLimiter()
                         .reserveRefresh(now, instance.addresses().size());
             }
         }
         if (refreshAtNanos <= now) {
             refreshAtNanos = Long.MAX_VALUE;
             // During a conflict, a refresh would make the neighbors switch between the two hosts.
-            if (!instance.isContested() && !services.pacer().hasQueued(this)) {
+            if (!instance.hasConflict() && !services.rateLimiter().hasQueued(this)) {
                 announce(now, false);
             }
         }
@@ -113,12 +113,12 @@ public final class Announcer implements AnnounceRateLimiter.Sender {
                 case IPV4 -> settings.arpInterval().toNanos();
                 case IPV6 -> settings.naInterval().toNanos();
             };
-            services.pacer()
+            services.rateLimiter()
                     .announce(
                             now,
                             initial,
                             instance.spec().deviceOf(vip),
-                            new AnnounceRateLimiter.Waiting(this, vip, interval));
+                            new AnnounceRateLimiter.Announcement(this, vip, interval));
         }
     }
 
@@ -126,7 +126,7 @@ public final class Announcer implements AnnounceRateLimiter.Sender {
     @Override
     public int sendQueued(VipAddress vip) {
         int[] frames = {0};
-        instance.turn(() -> frames[0] = instance.isMaster() ? send(vip) : 0);
+        instance.runEvent(() -> frames[0] = instance.isMaster() ? send(vip) : 0);
         return frames[0];
     }
 
@@ -150,8 +150,8 @@ public final class Announcer implements AnnounceRateLimiter.Sender {
     private int send(Link link, IpAddress address) {
         byte[] mac = link.macBytes();
         return switch (address.family()) {
-            case IPV4 -> services.arp().announce(link.index(), mac, address);
-            case IPV6 -> services.arp().advertise(link.index(), mac, address, forwards(link.name()));
+            case IPV4 -> services.neighborSocket().announce(link.index(), mac, address);
+            case IPV6 -> services.neighborSocket().advertise(link.index(), mac, address, forwards(link.name()));
         };
     }
 

@@ -60,7 +60,7 @@ public final class ArpPing {
         Predicate<InterfaceAddress> onLink = onLink(neighbor);
         return macOf(
                 neighbor,
-                route(neighbor, onLink).isPresent()
+                prepareRequest(neighbor, onLink).isPresent()
                         ? onLink
                         : entry -> address(entry).equals(own) && isOnLink(own, 0, neighbor),
                 ignored,
@@ -77,7 +77,9 @@ public final class ArpPing {
         Predicate<ArpFrame.Message> isReply = message -> message.opcode() == ArpFrame.REPLY
                 && message.senderIp().equals(neighbor)
                 && !ignored.contains(message.senderMac());
-        return route(neighbor, source).map(from -> ask(from, isReply, end)).orElse(OptionalLong.empty());
+        return prepareRequest(neighbor, source)
+                .map(from -> ping(from, isReply, end))
+                .orElse(OptionalLong.empty());
     }
 
     private static IpAddress address(InterfaceAddress entry) {
@@ -85,9 +87,9 @@ public final class ArpPing {
     }
 
     /** The interface to send on, and the ARP request with this host's addresses on that link. */
-    private record From(int ifindex, ByteBuffer request) {}
+    private record Request(int ifindex, ByteBuffer request) {}
 
-    private static Optional<From> route(IpAddress neighbor, Predicate<InterfaceAddress> source) {
+    private static Optional<Request> prepareRequest(IpAddress neighbor, Predicate<InterfaceAddress> source) {
         try {
             List<NetworkInterface> interfaces =
                     NetworkInterface.networkInterfaces().toList();
@@ -98,7 +100,7 @@ public final class ArpPing {
                 }
                 for (InterfaceAddress entry : candidate.getInterfaceAddresses()) {
                     if (source.test(entry)) {
-                        return Optional.of(new From(
+                        return Optional.of(new Request(
                                 candidate.getIndex(),
                                 ByteBuffer.wrap(ArpFrame.request(mac, address(entry), neighbor))));
                     }
@@ -119,7 +121,7 @@ public final class ArpPing {
                 && !own.equals(neighbor);
     }
 
-    private static OptionalLong ask(From from, Predicate<ArpFrame.Message> isReply, long end) {
+    private static OptionalLong ping(Request from, Predicate<ArpFrame.Message> isReply, long end) {
         try (Arena arena = Arena.ofConfined()) {
             Libc libc = new Libc(arena);
             int fd = SystemCallException.check(
@@ -137,7 +139,7 @@ public final class ArpPing {
     }
 
     private static OptionalLong exchange(
-            Libc libc, Arena arena, int fd, From from, Predicate<ArpFrame.Message> isReply, long end) {
+            Libc libc, Arena arena, int fd, Request from, Predicate<ArpFrame.Message> isReply, long end) {
         MemorySegment address = Layouts.sockaddrLl(arena, Linux.ETH_P_ARP, from.ifindex(), BROADCAST);
         SystemCallException.check("cannot bind the packet socket for ARP", libc.bind(fd, address));
         MemorySegment request = arena.allocate(ArpFrame.LENGTH, 8).copyFrom(MemorySegment.ofBuffer(from.request()));

@@ -44,10 +44,10 @@ public final class NeighborAdvertisementListener extends AddressClaimSocket {
         super(libc, Linux.AF_INET6, Linux.IPPROTO_ICMPV6, RECEIVE_BYTES);
         try {
             SystemCallException.check("cannot open a raw socket for neighbor advertisements", fd);
-            set("limited to its ICMPv6 type", Linux.IPPROTO_ICMPV6, Linux.ICMPV6_FILTER, advertisementsOnlyFilter());
+            set("ICMPV6_FILTER", Linux.IPPROTO_ICMPV6, Linux.ICMPV6_FILTER, advertisementsOnlyFilter());
             listenFor(List.of());
             set(
-                    "bound to the interface",
+                    "SO_BINDTOIFINDEX",
                     Linux.SOL_SOCKET,
                     Linux.SO_BINDTOIFINDEX,
                     arena.allocateFrom(ValueLayout.JAVA_INT, ifindex));
@@ -67,9 +67,9 @@ public final class NeighborAdvertisementListener extends AddressClaimSocket {
         return filter;
     }
 
-    private void set(String what, int level, int name, MemorySegment value) {
+    private void set(String option, int level, int name, MemorySegment value) {
         SystemCallException.check(
-                "the raw socket for neighbor advertisements cannot be " + what,
+                "cannot set " + option + " on the raw socket for neighbor advertisements",
                 libc.setsockopt(fd, level, name, value));
     }
 

@@ -77,7 +77,7 @@ public final class NeighborSendSocket implements AutoCloseable {
      */
     public int solicit(int ifindex, byte[] mac, IpAddress source, IpAddress vip) {
         Layouts.setInterface(ipv6Address, ifindex);
-        return (int) Math.min(0, send(NeighborDiscovery.Solicitation.request(mac, source, vip), ipv6Address));
+        return (int) Math.min(0, send(NeighborDiscovery.solicitation(mac, source, vip), ipv6Address));
     }
 
     /**

@@ -23,10 +23,10 @@ public interface NeighborServices {
     HostNetwork network();
 
     /** Sends announcements and probes. */
-    NeighborSendSocket arp();
+    NeighborSendSocket neighborSocket();
 
     /** Limits the rate of announcements. */
-    AnnounceRateLimiter pacer();
+    AnnounceRateLimiter rateLimiter();
 
     /** Receives the engine's events. */
     SafeListener listener();

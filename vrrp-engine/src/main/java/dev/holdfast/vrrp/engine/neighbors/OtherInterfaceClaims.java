@@ -22,11 +22,11 @@ public final class OtherInterfaceClaims {
     }
 
     /** Opens, keeps or closes its sockets, as the spec and the links require. */
-    public void follow(InstanceSpec spec) {
+    public void updateLink(InstanceSpec spec) {
         if (!spec.equals(seen)) {
             seen = spec;
             Set<String> wanted = instance.addresses().stream()
-                    .map(spec::claimsDeviceOf)
+                    .map(spec::conflictDeviceOf)
                     .filter(device -> !device.equals(spec.interfaceName()))
                     .collect(Collectors.toSet());
             dispatchers.entrySet().removeIf(dispatcher -> {
@@ -42,7 +42,7 @@ public final class OtherInterfaceClaims {
             }
         }
         dispatchers.forEach(
-                (device, dispatcher) -> dispatcher.follow(services.network().link(device)));
+                (device, dispatcher) -> dispatcher.updateLink(services.network().link(device)));
     }
 
     private AddressClaimDispatcher open(String device) {

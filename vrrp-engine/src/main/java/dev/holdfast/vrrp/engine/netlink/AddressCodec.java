@@ -29,7 +29,7 @@ public final class AddressCodec {
     private static final int IFA_RT_PRIORITY = 9;
     private static final int IFA_PROTO = 11;
     private static final int IFA_CACHEINFO_BYTES = 16;
-    private static final int FOR_EVER = -1;
+    private static final int INFINITE_LIFETIME = -1;
 
     /** The flags that we set; the kernel sets the others. */
     private static final int OUR_FLAGS = HostAddress.IFA_F_NODAD | HostAddress.IFA_F_NOPREFIXROUTE;
@@ -73,12 +73,12 @@ public final class AddressCodec {
     private static void markedBody(ByteBuffer out, AddressRequest address) {
         HostAddress entry = address.entry();
         addressBody(out, entry.ifindex(), entry.address(), entry.prefixLength(), entry.scope());
-        boolean marksFlags = entry.isOurs()
+        boolean marksFlags = entry.isManaged()
                 && !AddressOwnership.KEEPS_PROTOCOL
                 && entry.address().family() == IpFamily.IPV4;
         NetlinkCodec.attribute(out, IFA_FLAGS, Integer.BYTES);
         out.putInt((entry.flags() & OUR_FLAGS) | (marksFlags ? AddressOwnership.FLAG : 0));
-        if (!entry.isOurs()) {
+        if (!entry.isManaged()) {
             // The host's own address gets no marker.
         } else if (AddressOwnership.KEEPS_PROTOCOL) {
             NetlinkCodec.attribute(out, IFA_PROTO, 1);
@@ -89,7 +89,7 @@ public final class AddressCodec {
         }
         address.label().ifPresent(label -> NetlinkCodec.string(out, IFA_LABEL, label));
         address.broadcast().ifPresent(broadcast -> NetlinkCodec.addressAttribute(out, IFA_BROADCAST, broadcast));
-        int lifetime = address.lifetimeSeconds() == 0 ? FOR_EVER : address.lifetimeSeconds();
+        int lifetime = address.lifetimeSeconds() == 0 ? INFINITE_LIFETIME : address.lifetimeSeconds();
         NetlinkCodec.attribute(out, IFA_CACHEINFO, IFA_CACHEINFO_BYTES);
         // Preferred as long as valid: with a shorter preferred lifetime it would count as deprecated in between.
         out.putInt(address.deprecated() ? 0 : lifetime)

@@ -35,7 +35,7 @@ public record HostAddress(int ifindex, IpAddress address, int prefixLength, int 
      * Whether we added it, in this run or an earlier one, and nobody has made it its own since. All others are the host's: their
      * lifetime is never changed, and an owner (priority 255) leaves them where they are.
      */
-    public boolean isOurs() {
+    public boolean isManaged() {
         return protocol == HOLDFAST;
     }
 

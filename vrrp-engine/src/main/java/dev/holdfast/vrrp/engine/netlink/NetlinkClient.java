@@ -12,13 +12,14 @@ import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.ObjIntConsumer;
 
 /**
  * Asks the kernel for links and addresses and changes them. The kernel answers while the request is being sent, so waiting
  * for an answer does not block in practice; a limit guards against one that never comes.
  */
 public final class NetlinkClient implements AutoCloseable {
-    private static final long ANSWER_LIMIT_MICROS = 500_000;
+    private static final long RESPONSE_TIMEOUT_MICROS = 500_000;
     private static final int RECEIVE_BUFFER = 64 * 1024;
     private static final int DUMP_ATTEMPTS = 5;
 
@@ -50,7 +51,7 @@ public final class NetlinkClient implements AutoCloseable {
         this.responseBytes = response.asByteBuffer();
         this.kernel = Layouts.sockaddrNl(arena, 0);
         this.fd = NetlinkEvents.netlinkSocket(libc, kernel, 0);
-        libc.setsockopt(fd, Linux.SOL_SOCKET, Linux.SO_RCVTIMEO, Layouts.timeval(arena, ANSWER_LIMIT_MICROS));
+        libc.setsockopt(fd, Linux.SOL_SOCKET, Linux.SO_RCVTIMEO, Layouts.timeval(arena, RESPONSE_TIMEOUT_MICROS));
         // Old kernels lack it and then answer with only an error number.
         libc.setsockopt(fd, Linux.SOL_NETLINK, Linux.NETLINK_EXT_ACK, 1);
     }
@@ -185,17 +186,11 @@ public final class NetlinkClient implements AutoCloseable {
      * @return 0, or -errno
      */
     public int links(Consumer<? super Link> out) {
-        for (int attempt = 1; ; attempt++) {
-            LinkCodec.getLinks(requestBytes.clear(), ++sequence);
-            int outcome = exchange(message -> {
-                if (message instanceof NetlinkMessage.NewLink(Link link)) {
-                    out.accept(link);
-                }
-            });
-            if (outcome < 0 || consistent || attempt == DUMP_ATTEMPTS) {
-                return outcome;
+        return dump(LinkCodec::getLinks, message -> {
+            if (message instanceof NetlinkMessage.NewLink(Link link)) {
+                out.accept(link);
             }
-        }
+        });
     }
 
     /**
@@ -205,13 +200,18 @@ public final class NetlinkClient implements AutoCloseable {
      * @return 0, or -errno
      */
     public int addresses(Consumer<? super HostAddress> out) {
+        return dump(AddressCodec::getAddresses, message -> {
+            if (message instanceof NetlinkMessage.NewAddress(HostAddress address)) {
+                out.accept(address);
+            }
+        });
+    }
+
+    /** Requests a dump, and repeats it if the kernel's table changed in the meantime. */
+    private int dump(ObjIntConsumer<ByteBuffer> writeRequest, Consumer<NetlinkMessage> out) {
         for (int attempt = 1; ; attempt++) {
-            AddressCodec.getAddresses(requestBytes.clear(), ++sequence);
-            int outcome = exchange(message -> {
-                if (message instanceof NetlinkMessage.NewAddress(HostAddress address)) {
-                    out.accept(address);
-                }
-            });
+            writeRequest.accept(requestBytes.clear(), ++sequence);
+            int outcome = exchange(out);
             if (outcome < 0 || consistent || attempt == DUMP_ATTEMPTS) {
                 return outcome;
             }
@@ -248,7 +248,7 @@ public final class NetlinkClient implements AutoCloseable {
 
     private void handleMessage(NetlinkMessage message, Consumer<? super NetlinkMessage> out) {
         switch (message) {
-            case NetlinkMessage.Answer(int of, int outcome, String text)
+            case NetlinkMessage.Ack(int of, int outcome, String text)
             when of == sequence -> {
                 finished = true;
                 result = outcome;

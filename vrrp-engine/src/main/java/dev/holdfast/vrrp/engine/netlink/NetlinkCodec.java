@@ -126,7 +126,7 @@ public final class NetlinkCodec {
                 NetlinkMessage message = readBody(in, type, flags, sequence, body, end);
                 if (message != null) {
                     out.accept(message);
-                } else if (!isNotForUs(in, type, body, end)) {
+                } else if (!isIrrelevant(in, type, body, end)) {
                     return false;
                 }
             }
@@ -138,7 +138,7 @@ public final class NetlinkCodec {
     private static @Nullable NetlinkMessage readBody(
             ByteBuffer in, int type, int flags, int sequence, int body, int end) {
         return switch (type) {
-            case NLMSG_ERROR -> readAnswer(in, flags, sequence, body, end);
+            case NLMSG_ERROR -> readAck(in, flags, sequence, body, end);
             case NLMSG_DONE -> new NetlinkMessage.Done(sequence, (flags & NLM_F_DUMP_INTR) == 0);
             case LinkCodec.RTM_NEWLINK ->
                 LinkCodec.isWirelessEvent(in, body, end) ? null : LinkCodec.readLink(in, body, end);
@@ -156,7 +156,7 @@ public final class NetlinkCodec {
      * Skips valid messages that are not ours, such as addresses of other families (MCTP, DECnet), which a
      * full dump may contain.
      */
-    private static boolean isNotForUs(ByteBuffer in, int type, int body, int end) {
+    private static boolean isIrrelevant(ByteBuffer in, int type, int body, int end) {
         if (type == LinkCodec.RTM_DELLINK) {
             return end - body >= LinkCodec.IFINFOMSG && LinkCodec.isBridgeEvent(in, body);
         }
@@ -171,8 +171,7 @@ public final class NetlinkCodec {
         return family != Linux.AF_INET && family != Linux.AF_INET6;
     }
 
-    private static NetlinkMessage.@Nullable Answer readAnswer(
-            ByteBuffer in, int flags, int sequence, int body, int end) {
+    private static NetlinkMessage.@Nullable Ack readAck(ByteBuffer in, int flags, int sequence, int body, int end) {
         if (end - body < 4) {
             return null;
         }
@@ -184,7 +183,7 @@ public final class NetlinkCodec {
                 text = at < 0 ? "" : readString(in, at);
             }
         }
-        return new NetlinkMessage.Answer(sequence, in.getInt(body), text);
+        return new NetlinkMessage.Ack(sequence, in.getInt(body), text);
     }
 
     /** Where the first attribute of that type starts, or -1. */

@@ -26,7 +26,7 @@ public sealed interface NetlinkMessage {
      * @param result 0 for success, else -errno
      * @param text the kernel's own words (extended acknowledgment); may be empty
      */
-    record Answer(int sequence, int result, String text) implements NetlinkMessage {}
+    record Ack(int sequence, int result, String text) implements NetlinkMessage {}
 
     /**
      * NLMSG_DONE: the end of a dump.

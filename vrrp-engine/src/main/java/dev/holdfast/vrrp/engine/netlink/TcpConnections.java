@@ -57,7 +57,7 @@ public final class TcpConnections implements AutoCloseable {
             libc.socket(Linux.AF_NETLINK, Linux.SOCK_RAW | Linux.SOCK_CLOEXEC | Linux.SOCK_NONBLOCK, NETLINK_SOCK_DIAG);
 
     /** A connection, by its address family and its {@code inet_diag_sockid}. */
-    private record Found(int family, ByteBuffer id) {
+    private record Connection(int family, ByteBuffer id) {
         /** The JDK turns an IPv4-mapped address into an IPv4 one. */
         InetAddress remote() {
             byte[] address = new byte[family == Linux.AF_INET ? 4 : 16];
@@ -99,11 +99,11 @@ public final class TcpConnections implements AutoCloseable {
     public static Map<InetAddress, Duration> silencesTo(int port) {
         Map<InetAddress, Duration> silences = new HashMap<>();
         try (TcpConnections sockets = new TcpConnections()) {
-            sockets.list(port, (found, socket) -> {
+            sockets.list(port, (connection, socket) -> {
                 ByteBuffer info = tcpInfo(socket);
                 if (info.limit() >= TCPI_BYTES_RECEIVED + Long.BYTES && info.getLong(TCPI_BYTES_RECEIVED) > 0) {
                     Duration age = Duration.ofMillis(Integer.toUnsignedLong(info.getInt(TCPI_LAST_DATA_RECV)));
-                    silences.merge(found.remote(), age, BinaryOperator.minBy(Comparator.naturalOrder()));
+                    silences.merge(connection.remote(), age, BinaryOperator.minBy(Comparator.naturalOrder()));
                 }
             });
         }
@@ -158,14 +158,14 @@ public final class TcpConnections implements AutoCloseable {
         return ByteBuffer.allocate(0);
     }
 
-    private int reset(List<Found> connections) {
+    private int reset(List<Connection> connections) {
         int count = 0;
-        for (Found found : connections) {
+        for (Connection connection : connections) {
             int result = exchange(
                     SOCK_DESTROY,
                     NetlinkCodec.NLM_F_ACK,
-                    found.family(),
-                    found.id().array(),
+                    connection.family(),
+                    connection.id().array(),
                     _ -> {});
             if (!Errno.ENOENT.is(result)) {
                 SystemCallException.check("cannot reset a TCP connection", result);
@@ -175,20 +175,20 @@ public final class TcpConnections implements AutoCloseable {
         return count;
     }
 
-    private List<Found> findStalled(InetSocketAddress remote) {
-        List<Found> all = new ArrayList<>();
-        list(remote.getPort(), (found, socket) -> {
+    private List<Connection> findStalled(InetSocketAddress remote) {
+        List<Connection> all = new ArrayList<>();
+        list(remote.getPort(), (connection, socket) -> {
             // inet_diag_msg: family, state, timer (1: retransmit), retransmissions, id.
             int retransmitted = socket.get(2) == 1 ? Byte.toUnsignedInt(socket.get(3)) : 0;
-            if (retransmitted >= STALLED_AFTER && found.remote().equals(remote.getAddress())) {
-                all.add(found);
+            if (retransmitted >= STALLED_AFTER && connection.remote().equals(remote.getAddress())) {
+                all.add(connection);
             }
         });
         return all;
     }
 
     /** The kernel filters by port, but not by address. */
-    private void list(int remotePort, BiConsumer<Found, ByteBuffer> each) {
+    private void list(int remotePort, BiConsumer<Connection, ByteBuffer> each) {
         byte[] filter = ByteBuffer.allocate(ID_BYTES)
                 .putShort((short) 0)
                 .putShort((short) remotePort)
@@ -198,7 +198,7 @@ public final class TcpConnections implements AutoCloseable {
             int result = exchange(SOCK_DIAG_BY_FAMILY, NetlinkCodec.NLM_F_DUMP, family, filter, socket -> {
                 byte[] id = new byte[ID_BYTES];
                 socket.get(4, id);
-                each.accept(new Found(family, ByteBuffer.wrap(id)), socket.order(ByteOrder.nativeOrder()));
+                each.accept(new Connection(family, ByteBuffer.wrap(id)), socket.order(ByteOrder.nativeOrder()));
             });
             SystemCallException.check("cannot list the TCP connections", result);
         }

@@ -11,6 +11,7 @@ import dev.holdfast.vrrp.wire.Ipv4Header;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
+import java.time.Instant;
 import java.util.List;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
@@ -21,7 +22,6 @@ import org.jspecify.annotations.Nullable;
  * can't prefer a virtual address. Belongs to the thread that made it.
  */
 public final class AdvertisementFrames implements AutoCloseable {
-    private static final int NANOS_PER_MILLI = 1_000_000;
 
     private final Arena arena = Arena.ofConfined();
     private final MemorySegment[] messages;
@@ -134,14 +134,8 @@ public final class AdvertisementFrames implements AutoCloseable {
         for (int i = 0; i < contents.length; i++) {
             ByteBuffer signed = contents[i];
             if (i == 0) {
-                // An Instant would allocate for each advertisement.
-                long utcMillis = System.currentTimeMillis();
-                signer.sign(
-                        signed,
-                        source.high(),
-                        source.low(),
-                        Math.floorDiv(utcMillis, 1000L),
-                        (int) Math.floorMod(utcMillis, 1000L) * NANOS_PER_MILLI);
+                Instant now = Instant.now();
+                signer.sign(signed, source.high(), source.low(), now.getEpochSecond(), now.getNano());
             } else {
                 int trailerAt = signed.limit() - HmacAuthentication.TRAILER_LENGTH;
                 signed.put(trailerAt, contents[0], trailerAt, HmacAuthentication.TRAILER_LENGTH);

@@ -27,9 +27,9 @@ sealed class Ipv4Socket extends RawSocket permits OwnerAdvertisementSocket {
     @Override
     void configure() {
         // Without this, a socket hears every group that anybody on this host has joined.
-        set("limited to its own groups", Linux.IPPROTO_IP, Linux.IP_MULTICAST_ALL, 0);
-        set("set to IP_HDRINCL", Linux.IPPROTO_IP, Linux.IP_HDRINCL, 1);
-        set("set to disable multicast loopback", Linux.IPPROTO_IP, Linux.IP_MULTICAST_LOOP, 0);
+        set("IP_MULTICAST_ALL", Linux.IPPROTO_IP, Linux.IP_MULTICAST_ALL, 0);
+        set("IP_HDRINCL", Linux.IPPROTO_IP, Linux.IP_HDRINCL, 1);
+        set("IP_MULTICAST_LOOP", Linux.IPPROTO_IP, Linux.IP_MULTICAST_LOOP, 0);
         MemorySegment interfaceAlone = Layouts.ipMreqn(arena, 0, ifindex);
         SystemCallException.check(
                 "cannot set the raw socket's multicast interface",

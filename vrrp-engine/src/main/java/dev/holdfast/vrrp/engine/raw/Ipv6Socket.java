@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * IPV6_CHECKSUM would make the kernel drop bad packets uncounted.
  */
 final class Ipv6Socket extends RawSocket {
-    private final Ipv6Layouts.Inbox inbox = new Ipv6Layouts.Inbox(arena, buffer);
+    private final Ipv6Layouts.ReceiveMessage inbox = new Ipv6Layouts.ReceiveMessage(arena, buffer);
 
     Ipv6Socket(Libc libc, int ifindex) {
         super(libc, socket(libc, Linux.AF_INET6), ifindex);
@@ -22,13 +22,13 @@ final class Ipv6Socket extends RawSocket {
 
     @Override
     void configure() {
-        set("limited to its own groups", Linux.IPPROTO_IPV6, Linux.IPV6_MULTICAST_ALL, 0);
-        set("given a hop limit", Linux.IPPROTO_IPV6, Linux.IPV6_UNICAST_HOPS, Advertisement.HOP_LIMIT);
-        set("given a multicast hop limit", Linux.IPPROTO_IPV6, Linux.IPV6_MULTICAST_HOPS, Advertisement.HOP_LIMIT);
-        set("set to disable multicast loopback", Linux.IPPROTO_IPV6, Linux.IPV6_MULTICAST_LOOP, 0);
-        set("given its multicast interface", Linux.IPPROTO_IPV6, Linux.IPV6_MULTICAST_IF, ifindex);
-        set("set to report hop limits", Linux.IPPROTO_IPV6, Linux.IPV6_RECVHOPLIMIT, 1);
-        set("set to report destinations", Linux.IPPROTO_IPV6, Linux.IPV6_RECVPKTINFO, 1);
+        set("IPV6_MULTICAST_ALL", Linux.IPPROTO_IPV6, Linux.IPV6_MULTICAST_ALL, 0);
+        set("IPV6_UNICAST_HOPS", Linux.IPPROTO_IPV6, Linux.IPV6_UNICAST_HOPS, Advertisement.HOP_LIMIT);
+        set("IPV6_MULTICAST_HOPS", Linux.IPPROTO_IPV6, Linux.IPV6_MULTICAST_HOPS, Advertisement.HOP_LIMIT);
+        set("IPV6_MULTICAST_LOOP", Linux.IPPROTO_IPV6, Linux.IPV6_MULTICAST_LOOP, 0);
+        set("IPV6_MULTICAST_IF", Linux.IPPROTO_IPV6, Linux.IPV6_MULTICAST_IF, ifindex);
+        set("IPV6_RECVHOPLIMIT", Linux.IPPROTO_IPV6, Linux.IPV6_RECVHOPLIMIT, 1);
+        set("IPV6_RECVPKTINFO", Linux.IPPROTO_IPV6, Linux.IPV6_RECVPKTINFO, 1);
         libc.setsockopt(fd, Linux.IPPROTO_IPV6, Linux.IPV6_TCLASS, TRAFFIC_CLASS_CONTROL);
     }
 

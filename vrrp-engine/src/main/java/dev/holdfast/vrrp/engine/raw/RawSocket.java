@@ -73,7 +73,7 @@ public abstract sealed class RawSocket implements ReceivedDatagram, AutoCloseabl
         };
         try {
             SystemCallException.check("cannot open a raw socket", socket.fd);
-            socket.set("bound to the interface", Linux.SOL_SOCKET, Linux.SO_BINDTOIFINDEX, ifindex);
+            socket.set("SO_BINDTOIFINDEX", Linux.SOL_SOCKET, Linux.SO_BINDTOIFINDEX, ifindex);
             socket.configure();
             // The remaining options are optional; advertisements work without them.
             libc.setsockopt(socket.fd, Linux.SOL_SOCKET, Linux.SO_PRIORITY, PRIORITY_CONTROL);
@@ -116,7 +116,7 @@ public abstract sealed class RawSocket implements ReceivedDatagram, AutoCloseabl
             SystemCallException.check(
                     "cannot attach a filter to the raw socket", Bpf.attach(libc, socket.fd, Bpf.DROP));
             if (family == IpFamily.IPV6) {
-                socket.set("set to allow a non-local source", Linux.IPPROTO_IPV6, Linux.IPV6_FREEBIND, 1);
+                socket.set("IPV6_FREEBIND", Linux.IPPROTO_IPV6, Linux.IPV6_FREEBIND, 1);
             }
             return socket;
         } catch (SystemCallException e) {
@@ -131,8 +131,8 @@ public abstract sealed class RawSocket implements ReceivedDatagram, AutoCloseabl
     /** Joins or leaves a group on the interface; the result of setsockopt. */
     abstract int membership(IpAddress group, boolean member);
 
-    final void set(String what, int level, int name, int value) {
-        SystemCallException.check("the raw socket cannot be " + what, libc.setsockopt(fd, level, name, value));
+    final void set(String option, int level, int name, int value) {
+        SystemCallException.check("cannot set " + option + " on a raw socket", libc.setsockopt(fd, level, name, value));
     }
 
     /**
@@ -140,7 +140,7 @@ public abstract sealed class RawSocket implements ReceivedDatagram, AutoCloseabl
      *
      * @throws SystemCallException if the kernel refuses
      */
-    public final void hear(Set<IpAddress> groups) {
+    public final void setGroups(Set<IpAddress> groups) {
         if (sendOnly) {
             return;
         }
@@ -159,7 +159,7 @@ public abstract sealed class RawSocket implements ReceivedDatagram, AutoCloseabl
      * @param virtualRouterIds whose advertisements are heard; null: all
      * @param blockedSenders blocked senders
      */
-    public final void hear(int @Nullable [] virtualRouterIds, Collection<IpAddress> blockedSenders) {
+    public final void setFilter(int @Nullable [] virtualRouterIds, Collection<IpAddress> blockedSenders) {
         Bpf.attach(libc, fd, AdvertisementBpfFilter.program(loadVirtualRouterId(), virtualRouterIds, blockedSenders));
     }
 

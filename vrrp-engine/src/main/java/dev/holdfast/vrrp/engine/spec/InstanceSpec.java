@@ -129,7 +129,7 @@ public record InstanceSpec(
      * The interface on which to watch for other holders of an address. With a virtual MAC it is the parent: a switch
      * would not deliver another MASTER's answer to the shared MAC.
      */
-    public String claimsDeviceOf(VipAddress vip) {
+    public String conflictDeviceOf(VipAddress vip) {
         return vip.options().device().orElse(interfaceName);
     }
 
@@ -186,8 +186,8 @@ public record InstanceSpec(
         private AnnounceSpec announcements = AnnounceSpec.DEFAULT;
         private Optional<VirtualMac> virtualMac = Optional.empty();
 
-        private RivalPolicy rivals = RivalPolicy.USUAL;
-        private ReceiveChecks receiveChecks = ReceiveChecks.USUAL;
+        private RivalPolicy rivals = RivalPolicy.DEFAULT;
+        private ReceiveChecks receiveChecks = ReceiveChecks.DEFAULT;
         private boolean v3ChecksumAsV2;
         private int number;
 
@@ -346,7 +346,7 @@ public record InstanceSpec(
      */
     public record RivalPolicy(boolean lowerPriorityNoAdvertisement, boolean higherPrioritySendAdvertisement) {
         /** Answers every other MASTER, also one that wins. */
-        public static final RivalPolicy USUAL = new RivalPolicy(false, true);
+        public static final RivalPolicy DEFAULT = new RivalPolicy(false, true);
     }
 
     /**
@@ -358,6 +358,6 @@ public record InstanceSpec(
      */
     public record ReceiveChecks(boolean strict, boolean skipKnownSender) {
         /** Compares the addresses of every advertisement and only reports differences. */
-        public static final ReceiveChecks USUAL = new ReceiveChecks(false, false);
+        public static final ReceiveChecks DEFAULT = new ReceiveChecks(false, false);
     }
 }

@@ -20,7 +20,7 @@ public sealed interface Transport {
     }
 
     /** Whether two instances with the same virtual router id would receive each other's advertisements. */
-    default boolean meets(Transport other) {
+    default boolean overlaps(Transport other) {
         return this instanceof Multicast
                 ? other instanceof Multicast
                 : !Collections.disjoint(peerAddresses(), other.peerAddresses());

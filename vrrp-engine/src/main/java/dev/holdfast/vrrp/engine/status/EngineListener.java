@@ -95,5 +95,5 @@ public interface EngineListener {
      * @param instance the instance it concerns
      * @param message one line
      */
-    default void trouble(String instance, String message) {}
+    default void error(String instance, String message) {}
 }

@@ -21,7 +21,7 @@ public record HandoverResult(
         /** Another host is MASTER, and the addresses are gone from this one. */
         HANDED_OVER,
         /** No other host took over; this one is still MASTER and kept its addresses. */
-        NOBODY_FOLLOWED,
+        NO_SUCCESSOR,
         /** There was nothing to hand over: the instance was not MASTER. */
         NOT_MASTER,
         /** The addresses are this host's own and can't leave it. */

@@ -23,7 +23,7 @@ public final class InstanceErrorLog {
         if (!message.equals(last) || now >= quietUntil) {
             last = message;
             quietUntil = now + QUIET_NANOS;
-            listener.trouble(instance.get(), message);
+            listener.error(instance.get(), message);
         }
     }
 }

@@ -28,7 +28,7 @@ import java.util.Optional;
  * @param resignationsSent sent advertisements with priority 0
  * @param resignationsReceived accepted advertisements with priority 0
  * @param rejected refused datagrams by reason; reasons never seen may be absent
- * @param refused whose advertisements are refused now
+ * @param rejectedSenders whose advertisements are refused now
  * @param conflicts who else holds its addresses now, while it is MASTER
  * @param conflictsFound how many such conflicts there were so far
  * @param clock the difference to the clock of a host that is heard now, if it is too large for signed advertisements
@@ -51,7 +51,7 @@ public record InstanceStatus(
         long resignationsSent,
         long resignationsReceived,
         Map<RejectReason, Long> rejected,
-        List<RefusedSender> refused,
+        List<RejectedSender> rejectedSenders,
         List<VipConflict> conflicts,
         long conflictsFound,
         Optional<ClockDifference> clock,
@@ -62,7 +62,7 @@ public record InstanceStatus(
         heldAddresses = List.copyOf(heldAddresses);
         faults = List.copyOf(faults);
         rejected = Map.copyOf(rejected);
-        refused = List.copyOf(refused);
+        rejectedSenders = List.copyOf(rejectedSenders);
         conflicts = List.copyOf(conflicts);
         transitions = Map.copyOf(transitions);
     }
@@ -73,7 +73,7 @@ public record InstanceStatus(
      * @param host where they come from
      * @param reason why the latest was refused
      */
-    public record RefusedSender(IpAddress host, RejectReason reason) {}
+    public record RejectedSender(IpAddress host, RejectReason reason) {}
 
     /**
      * A clock difference for which the signed advertisements of another host are refused.

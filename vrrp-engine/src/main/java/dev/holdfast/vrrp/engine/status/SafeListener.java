@@ -61,8 +61,8 @@ public record SafeListener(EngineListener delegate) implements EngineListener {
     }
 
     @Override
-    public void trouble(String instance, String message) {
-        safely(() -> delegate.trouble(instance, message));
+    public void error(String instance, String message) {
+        safely(() -> delegate.error(instance, message));
     }
 
     private static void safely(Runnable call) {

@@ -14,10 +14,10 @@ class NetworkScanTest {
     void limitsNumberOfRecordedRouters() {
         ByteBuffer advertisement = ByteBuffer.wrap(new byte[] {0x31, 51, 100, 1, 0, 100, 0, 0, 10, 0, 0, 70});
         Set<ObservedAdvertisement> heard = new HashSet<>();
-        for (int i = 0; i < 10 * NetworkScan.MOST_HEARD; i++) {
+        for (int i = 0; i < 10 * NetworkScan.MAX_OBSERVED; i++) {
             NetworkScan.read(new IpAddress(IpFamily.IPV4, 0, i), false, 255, advertisement, heard);
         }
-        assertThat(heard).hasSize(NetworkScan.MOST_HEARD);
+        assertThat(heard).hasSize(NetworkScan.MAX_OBSERVED);
         assertThat(heard.iterator().next().addresses()).containsExactly(IpAddress.parse("10.0.0.70"));
     }
 }

@@ -72,15 +72,15 @@ class AddressInstallerTest {
 
     @Test
     void addsOnlyMissingAddresses() {
-        assertThat(keeper.hold(_ -> ETH0, VIP, LIFETIME).added()).isEqualTo(VIP);
-        assertThat(keeper.hold(_ -> ETH0, VIP, LIFETIME).added()).isEmpty();
+        assertThat(keeper.acquire(_ -> ETH0, VIP, LIFETIME).added()).isEqualTo(VIP);
+        assertThat(keeper.acquire(_ -> ETH0, VIP, LIFETIME).added()).isEmpty();
         assertThat(calls).containsExactly("add 10.77.0.100/24");
     }
 
     @Test
     void adoptsExistingAddressWithOtherPrefix() {
         there("10.77.0.100", 32, 0);
-        assertThat(keeper.hold(_ -> ETH0, VIP, LIFETIME).added()).isEmpty();
+        assertThat(keeper.acquire(_ -> ETH0, VIP, LIFETIME).added()).isEmpty();
         assertThat(calls).isEmpty();
         keeper.release(_ -> ETH0, VIP, false);
         assertThat(calls).containsExactly("remove 10.77.0.100/32");
@@ -89,7 +89,7 @@ class AddressInstallerTest {
     @Test
     void treatsAlreadyExistingAddressAsHeld() {
         answer = -Errno.EEXIST.number();
-        AddressInstaller.Outcome outcome = keeper.hold(_ -> ETH0, VIP, LIFETIME);
+        AddressInstaller.Outcome outcome = keeper.acquire(_ -> ETH0, VIP, LIFETIME);
         assertThat(outcome.added()).isEmpty();
         assertThat(outcome.isComplete()).isTrue();
         assertThat(has("10.77.0.100")).isTrue();
@@ -98,7 +98,7 @@ class AddressInstallerTest {
     @Test
     void reportsKernelErrors() {
         answer = -Errno.EPERM.number();
-        assertThat(keeper.hold(_ -> ETH0, VIP, LIFETIME).failed())
+        assertThat(keeper.acquire(_ -> ETH0, VIP, LIFETIME).failed())
                 .containsExactly(new AddressInstaller.Failure(
                         VIP.getFirst(), AddressInstaller.Change.ADD, -Errno.EPERM.number()));
         assertThat(has("10.77.0.100")).isFalse();
@@ -203,7 +203,7 @@ class AddressInstallerTest {
                         Optional.of(broadcast),
                         false,
                         Optional.of(true)));
-        keeper.hold(
+        keeper.acquire(
                 on -> on.options().device().isPresent() ? eth1 : ETH0,
                 List.of(VipAddress.parse("10.77.0.100/24"), vip),
                 LIFETIME);
@@ -224,7 +224,7 @@ class AddressInstallerTest {
         VipAddress elsewhere =
                 VipAddress.parse("10.77.1.100/24").with(AddressOptions.none().on("eth1"));
         AddressInstaller.Outcome outcome =
-                keeper.hold(vip -> vip.equals(elsewhere) ? 0 : ETH0, List.of(elsewhere, VIP.getFirst()), LIFETIME);
+                keeper.acquire(vip -> vip.equals(elsewhere) ? 0 : ETH0, List.of(elsewhere, VIP.getFirst()), LIFETIME);
         assertThat(outcome.failed())
                 .containsExactly(
                         new AddressInstaller.Failure(elsewhere, AddressInstaller.Change.ADD, -Errno.ENODEV.number()));
@@ -257,11 +257,11 @@ class AddressInstallerTest {
     @Test
     void addsNoIpv6PrefixRouteIfHostHasOne() {
         there("fd00:77::11", 64, 0);
-        keeper.hold(_ -> ETH0, List.of(VipAddress.parse("fd00:77::100/64")), LIFETIME);
+        keeper.acquire(_ -> ETH0, List.of(VipAddress.parse("fd00:77::100/64")), LIFETIME);
         assertThat(added().entry().flags()).isEqualTo(HostAddress.IFA_F_NODAD | HostAddress.IFA_F_NOPREFIXROUTE);
-        keeper.hold(_ -> ETH0, List.of(VipAddress.parse("fd00:78::100/64")), LIFETIME);
+        keeper.acquire(_ -> ETH0, List.of(VipAddress.parse("fd00:78::100/64")), LIFETIME);
         assertThat(added().entry().flags()).isEqualTo(HostAddress.IFA_F_NODAD);
-        keeper.hold(_ -> ETH0, List.of(VipAddress.parse("fd00:77::101/128")), LIFETIME);
+        keeper.acquire(_ -> ETH0, List.of(VipAddress.parse("fd00:77::101/128")), LIFETIME);
         assertThat(added().entry().flags()).isEqualTo(HostAddress.IFA_F_NODAD);
     }
 }

@@ -42,7 +42,7 @@ class VipKeeperTest {
                 new Class<?>[] {HostServices.class},
                 (_, method, _) -> switch (method.getName()) {
                     case "network" -> network;
-                    case "vips" -> installer;
+                    case "addressInstaller" -> installer;
                     default -> null;
                 });
     }
@@ -56,9 +56,9 @@ class VipKeeperTest {
                 () -> 3,
                 new InstanceErrorLog(new SafeListener(listener), () -> "VI_1"),
                 spec().vipLifetime(Duration.ofSeconds(1)).build());
-        keeper.hold(0);
+        keeper.acquire(0);
         keeper.renew(2 * SECOND);
-        network.accept(new NetlinkMessage.AddressGone(network.entry(0), removerPort));
+        network.accept(new NetlinkMessage.AddressGone(network.addresses().getFirst(), removerPort));
 
         assertThat(keeper.repair(2 * SECOND, true)).as("put back and announced").isTrue();
         assertThat(listener.troubles).hasSize(reports).first().asString().contains("expired on eth0");

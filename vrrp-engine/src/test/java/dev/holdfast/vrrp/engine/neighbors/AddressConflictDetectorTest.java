@@ -73,16 +73,16 @@ class AddressConflictDetectorTest {
         claim(1.0, 7);
         assertThat(watch.isClaimed(2 * SECOND, VIP)).isTrue();
         assertThat(watch.isClaimed(60 * SECOND, VIP)).isFalse();
-        assertThat(watch.isOpen(2 * SECOND)).isFalse();
+        assertThat(watch.hasActiveConflict(2 * SECOND)).isFalse();
         claim(4.1, 7);
-        assertThat(watch.isOpen(7 * SECOND)).isTrue();
+        assertThat(watch.hasActiveConflict(7 * SECOND)).isTrue();
     }
 
     @Test
     void resumesAnnouncementsAfterOneUnansweredProbe() {
         claim(1.0, 7);
         claim(4.1, 7);
-        assertThat(watch.isOpen(8 * SECOND)).isFalse();
+        assertThat(watch.hasActiveConflict(8 * SECOND)).isFalse();
         assertThat(watch.current()).hasSize(1);
     }
 

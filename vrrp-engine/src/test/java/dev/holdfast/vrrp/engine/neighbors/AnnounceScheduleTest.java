@@ -38,7 +38,7 @@ class AnnounceScheduleTest {
     }
 
     private static Due takeAt(AnnounceSchedule schedule, long milli) {
-        return schedule.take(START + milli * MILLI);
+        return schedule.poll(START + milli * MILLI);
     }
 
     /** When it says what, in milliseconds from the start, up to a number. */
@@ -47,9 +47,9 @@ class AnnounceScheduleTest {
         while (schedule.deadlineNanos() != Long.MAX_VALUE && said.size() < most) {
             long due = schedule.deadlineNanos();
             if (said.isEmpty() || due > START) {
-                assertThat(schedule.take(due - 1)).isEqualTo(Due.NOTHING);
+                assertThat(schedule.poll(due - 1)).isEqualTo(Due.NOTHING);
             }
-            said.add((due - START) / MILLI + " " + schedule.take(due));
+            said.add((due - START) / MILLI + " " + schedule.poll(due));
         }
         return said;
     }
@@ -60,7 +60,7 @@ class AnnounceScheduleTest {
         schedule.start(START);
         assertThat(walk(schedule, 20))
                 .containsExactly(
-                        "0 NEWS",
+                        "0 INITIAL",
                         "100 REPETITION",
                         "200 REPETITION",
                         "300 REPETITION",
@@ -81,7 +81,7 @@ class AnnounceScheduleTest {
         while (last < START + 60_000 * MILLI) {
             long next = schedule.deadlineNanos();
             assertThat(next - last).isLessThanOrEqualTo(1000 * MILLI);
-            assertThat(schedule.take(next)).isNotEqualTo(Due.NOTHING);
+            assertThat(schedule.poll(next)).isNotEqualTo(Due.NOTHING);
             last = next;
         }
     }
@@ -92,7 +92,7 @@ class AnnounceScheduleTest {
         schedule.start(START);
         assertThat(walk(schedule, 6))
                 .containsExactly(
-                        "0 NEWS",
+                        "0 INITIAL",
                         "5000 REPETITION",
                         "35000 REFRESH",
                         "35100 REFRESH",
@@ -105,21 +105,21 @@ class AnnounceScheduleTest {
         AnnounceSchedule schedule = schedule(1, 5, 100, 2, 1, 2, 1);
         schedule.start(START);
         assertThat(walk(schedule, 5))
-                .containsExactly("0 NEWS", "2000 REFRESH", "4000 REFRESH", "5000 REPETITION", "7000 REFRESH");
+                .containsExactly("0 INITIAL", "2000 REFRESH", "4000 REFRESH", "5000 REPETITION", "7000 REFRESH");
     }
 
     @Test
     void sendsNoSecondBurstWithoutDelay() {
         AnnounceSchedule schedule = schedule(1, 0, 100, 2, 1, 0, 1);
         schedule.start(START);
-        assertThat(walk(schedule, 20)).containsExactly("0 NEWS");
+        assertThat(walk(schedule, 20)).containsExactly("0 INITIAL");
     }
 
     @Test
     void sendsWholeBurstAtOnceWithoutSpacing() {
         AnnounceSchedule schedule = schedule(3, 0, 0, 2, 1, 0, 1);
         schedule.start(START);
-        assertThat(takeAt(schedule, 0)).isEqualTo(Due.NEWS);
+        assertThat(takeAt(schedule, 0)).isEqualTo(Due.INITIAL);
         assertThat(takeAt(schedule, 0)).isEqualTo(Due.REPETITION);
         assertThat(takeAt(schedule, 0)).isEqualTo(Due.REPETITION);
         assertThat(takeAt(schedule, 1)).isEqualTo(Due.NOTHING);
@@ -130,7 +130,7 @@ class AnnounceScheduleTest {
         AnnounceSchedule schedule = schedule(30);
         assertThat(takeAt(schedule, 0)).isEqualTo(Due.NOTHING);
         schedule.start(START);
-        assertThat(takeAt(schedule, 0)).isEqualTo(Due.NEWS);
+        assertThat(takeAt(schedule, 0)).isEqualTo(Due.INITIAL);
         schedule.cancel();
         assertThat(takeAt(schedule, 1_000_000)).isEqualTo(Due.NOTHING);
         assertThat(schedule.deadlineNanos()).isEqualTo(Long.MAX_VALUE);
@@ -140,16 +140,16 @@ class AnnounceScheduleTest {
     void restartsOnSecondStart() {
         AnnounceSchedule schedule = schedule(0);
         schedule.start(START - 250 * MILLI);
-        schedule.take(START - 250 * MILLI);
+        schedule.poll(START - 250 * MILLI);
         schedule.start(START);
-        assertThat(walk(schedule, 20)).hasSize(10).startsWith("0 NEWS", "100 REPETITION");
+        assertThat(walk(schedule, 20)).hasSize(10).startsWith("0 INITIAL", "100 REPETITION");
     }
 
     @Test
     void coalescesMissedAnnouncementsAndKeepsSecondBurst() {
         AnnounceSchedule schedule = schedule(30);
         schedule.start(START);
-        assertThat(takeAt(schedule, 1_000)).isEqualTo(Due.NEWS);
+        assertThat(takeAt(schedule, 1_000)).isEqualTo(Due.INITIAL);
         assertThat(schedule.deadlineNanos()).isEqualTo(START + 5_000 * MILLI);
     }
 
@@ -157,18 +157,18 @@ class AnnounceScheduleTest {
     void usesSeparateRepeatAndDelayForRival() {
         AnnounceSchedule schedule = schedule(1, 0, 100, 2, 1, 0, 1);
         schedule.start(START - 10_000 * MILLI);
-        schedule.take(START - 10_000 * MILLI);
-        schedule.again(START);
+        schedule.poll(START - 10_000 * MILLI);
+        schedule.reannounce(START);
         assertThat(walk(schedule, 20))
-                .containsExactly("0 NEWS", "100 REPETITION", "1000 REPETITION", "1100 REPETITION");
+                .containsExactly("0 INITIAL", "100 REPETITION", "1000 REPETITION", "1100 REPETITION");
     }
 
     @Test
     void treatsFirstRepeatRequestAsStart() {
         AnnounceSchedule schedule = schedule(3, 0, 100, 0, 0, 0, 1);
-        schedule.again(START);
+        schedule.reannounce(START);
         assertThat(walk(schedule, 20)).hasSize(3);
-        schedule.again(START + 5_000 * MILLI);
+        schedule.reannounce(START + 5_000 * MILLI);
         assertThat(schedule.deadlineNanos()).isEqualTo(Long.MAX_VALUE);
     }
 
@@ -179,7 +179,7 @@ class AnnounceScheduleTest {
         int said = 0;
         for (int milli = 0; milli < 1_000; milli += 10) {
             said += takeAt(schedule, milli) == Due.NOTHING ? 0 : 1;
-            schedule.again(START + milli * MILLI);
+            schedule.reannounce(START + milli * MILLI);
         }
         assertThat(said).isEqualTo(10);
     }
@@ -189,7 +189,7 @@ class AnnounceScheduleTest {
         AnnounceSchedule schedule = schedule(5, 5, 100, 1, 0, 0, 1);
         schedule.start(START);
         takeAt(schedule, 0);
-        schedule.again(START + 10 * MILLI);
-        assertThat(walk(schedule, 20)).hasSize(4 + 5).startsWith("100 NEWS").contains("5400 REPETITION");
+        schedule.reannounce(START + 10 * MILLI);
+        assertThat(walk(schedule, 20)).hasSize(4 + 5).startsWith("100 INITIAL").contains("5400 REPETITION");
     }
 }

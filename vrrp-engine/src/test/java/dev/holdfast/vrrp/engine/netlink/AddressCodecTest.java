@@ -73,10 +73,10 @@ class AddressCodecTest {
                 Arguments.of("link-up", new NetlinkMessage.NewLink(new Link(2, "e1", 0x11043, 0x020000000002L))),
                 Arguments.of(
                         "link-e0-running", new NetlinkMessage.NewLink(new Link(3, "e0", 0x11043, 0x020000000001L))),
-                Arguments.of("added", new NetlinkMessage.Answer(7, 0, "")),
-                Arguments.of("exists", new NetlinkMessage.Answer(7, -17, "ipv4: Address already assigned")),
-                Arguments.of("not-there", new NetlinkMessage.Answer(7, -99, "ipv4: Address not found")),
-                Arguments.of("no-device", new NetlinkMessage.Answer(7, -19, "ipv4: Device not found")),
+                Arguments.of("added", new NetlinkMessage.Ack(7, 0, "")),
+                Arguments.of("exists", new NetlinkMessage.Ack(7, -17, "ipv4: Address already assigned")),
+                Arguments.of("not-there", new NetlinkMessage.Ack(7, -99, "ipv4: Address not found")),
+                Arguments.of("no-device", new NetlinkMessage.Ack(7, -19, "ipv4: Device not found")),
                 Arguments.of("dump-done", new NetlinkMessage.Done(9, true)));
     }
 

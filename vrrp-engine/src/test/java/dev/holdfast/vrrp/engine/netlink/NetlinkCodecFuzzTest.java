@@ -42,7 +42,7 @@ class NetlinkCodecFuzzTest {
                     assertThat(link.macBytes()).hasSize(6);
                     assertThat(link.name()).doesNotContain("\0");
                 }
-                case NetlinkMessage.Answer(int _, int _, String text) ->
+                case NetlinkMessage.Ack(int _, int _, String text) ->
                     assertThat(text).doesNotContain("\0");
                 case NetlinkMessage.LinkGone _, NetlinkMessage.Done _ -> {}
             }

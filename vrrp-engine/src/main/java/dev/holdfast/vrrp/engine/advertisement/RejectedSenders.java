@@ -1,6 +1,6 @@
 package dev.holdfast.vrrp.engine.advertisement;
 
-import dev.holdfast.vrrp.engine.status.InstanceStatus.RefusedSender;
+import dev.holdfast.vrrp.engine.status.InstanceStatus.RejectedSender;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.net.IpFamily;
 import dev.holdfast.vrrp.wire.RejectReason;
@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Whose advertisements were refused lately, and why. Remembering one allocates nothing. */
-public final class RefusedSenders {
+public final class RejectedSenders {
     /** The maximum number of senders to remember; more are a flood. */
     private static final int MAX_SENDERS = 8;
 
@@ -49,11 +49,11 @@ public final class RefusedSenders {
     }
 
     /** Those that were refused within that time. */
-    public List<RefusedSender> within(long nanos, long now, IpFamily family) {
-        List<RefusedSender> senders = new ArrayList<>();
+    public List<RejectedSender> within(long nanos, long now, IpFamily family) {
+        List<RejectedSender> senders = new ArrayList<>();
         for (int i = 0; i < size; i++) {
             if (now - atNanos[i] <= nanos) {
-                senders.add(new RefusedSender(new IpAddress(family, high[i], low[i]), reasons[i]));
+                senders.add(new RejectedSender(new IpAddress(family, high[i], low[i]), reasons[i]));
             }
         }
         return senders;

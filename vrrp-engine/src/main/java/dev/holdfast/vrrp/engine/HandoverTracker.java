@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * Tracks one instance's handover from the request to the release. It detects when the successor has announced all
  * addresses, and reports the result. Use it only on the event loop.
  */
-final class HandoverReporter {
+final class HandoverTracker {
     private final VirtualRouter router;
     private final Set<IpAddress> unannounced = new HashSet<>();
     private final List<CompletableFuture<HandoverResult>> waiting = new ArrayList<>();
@@ -30,7 +30,7 @@ final class HandoverReporter {
     private @Nullable IpAddress successor;
     private long tookNanos;
 
-    HandoverReporter(VirtualRouter router) {
+    HandoverTracker(VirtualRouter router) {
         this.router = router;
     }
 
@@ -79,7 +79,8 @@ final class HandoverReporter {
         }
         boolean master = router.state() == VrrpState.MASTER;
         // A stalled host leaves MASTER before it can hand over. The next advertisement shows who took over.
-        boolean steppedDown = !master && !router.holdsAddresses() && router.obeysAnyMaster() && !router.isReady();
+        boolean steppedDown =
+                !master && !router.holdsAddresses() && router.isPreemptionSuspended() && !router.isReady();
         if (successor == null && steppedDown && lastAdvertisement.count() == advertisementCountAtStart) {
             return;
         }
@@ -91,7 +92,7 @@ final class HandoverReporter {
             }
         }
         if (master || !router.holdsAddresses()) {
-            finish(now, instance, master ? Outcome.NOBODY_FOLLOWED : Outcome.INTERRUPTED);
+            finish(now, instance, master ? Outcome.NO_SUCCESSOR : Outcome.INTERRUPTED);
         }
     }
 

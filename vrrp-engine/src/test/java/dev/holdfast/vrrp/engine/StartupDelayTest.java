@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** Instances that only listen for a while after the start. */
 @Timeout(60)
-class StartUpDelayTest extends TwoEngines {
+class StartupDelayTest extends TwoEngines {
     private static EngineSpec delayed(Duration delay, InstanceSpec... instances) {
         return new EngineSpec(List.of(instances), List.of(), delay, Map.of());
     }

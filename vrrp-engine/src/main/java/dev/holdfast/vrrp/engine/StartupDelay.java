@@ -6,7 +6,7 @@ import java.time.Instant;
 import java.util.Optional;
 
 /** The time after the start in which all instances only listen. Use it only on the event loop. */
-final class StartUpDelay {
+final class StartupDelay {
     private final Timers.Timer timer;
     private final Runnable onEnd;
     private long firstNanos;
@@ -15,7 +15,7 @@ final class StartUpDelay {
     private boolean over;
 
     /** @param onEnd runs when the delay ends, unless it was zero from the start */
-    StartUpDelay(Timers timers, Runnable onEnd) {
+    StartupDelay(Timers timers, Runnable onEnd) {
         this.timer = timers.create(this::deadlineNanos, _ -> end());
         this.onEnd = onEnd;
     }
