@@ -46,8 +46,8 @@ enum Fault {
             Instant restored = Instant.now();
             first.process().signalAll("CONT");
             if (first.isHoldfast()) {
-                awaitLogged(first, firstLogStart, "\\(VI_4\\) Entering BACKUP STATE: this host slept");
-                awaitLogged(first, firstLogStart, "\\(VI_6\\) Entering BACKUP STATE: this host slept");
+                awaitLogged(first, firstLogStart, "\\(VI_4\\) Entering BACKUP STATE: this host stalled");
+                awaitLogged(first, firstLogStart, "\\(VI_6\\) Entering BACKUP STATE: this host stalled");
             }
             return restored;
         }

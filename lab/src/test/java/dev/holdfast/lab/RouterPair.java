@@ -293,7 +293,7 @@ final class RouterPair {
     private List<String> stallLines(Instant since) {
         return both().stream()
                 .flatMap(rival -> rival.process().lines().stream())
-                .filter(line -> line.at().isAfter(since) && line.text().contains("this host slept"))
+                .filter(line -> line.at().isAfter(since) && line.text().contains("this host stalled"))
                 .map(LabProcess.Line::text)
                 .toList();
     }

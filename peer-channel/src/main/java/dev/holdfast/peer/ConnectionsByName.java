@@ -11,7 +11,7 @@ import java.util.Map;
 final class ConnectionsByName {
     private final Map<String, Claim> claims = new HashMap<>();
 
-    private record Claim(PeerTrustManager.AuthenticatedPeer peer, PeerClient holder) {}
+    private record Claim(PeerTrustManager.AuthenticatedPeer peer, PeerClient client) {}
 
     /** The outcome of {@link #claim}. */
     enum ClaimResult {
@@ -23,10 +23,10 @@ final class ConnectionsByName {
         NAME_CONFLICT
     }
 
-    synchronized ClaimResult claim(PeerTrustManager.AuthenticatedPeer peer, PeerClient holder) {
+    synchronized ClaimResult claim(PeerTrustManager.AuthenticatedPeer peer, PeerClient client) {
         Claim existing = claims.get(peer.name());
-        if (existing == null || existing.holder() == holder) {
-            claims.put(peer.name(), new Claim(peer, holder));
+        if (existing == null || existing.client() == client) {
+            claims.put(peer.name(), new Claim(peer, client));
             return ClaimResult.GRANTED;
         }
         // Each agent process has a random certificate serial number, which distinguishes agents of the same name.
@@ -35,8 +35,8 @@ final class ConnectionsByName {
                 : ClaimResult.NAME_CONFLICT;
     }
 
-    synchronized void release(PeerClient holder) {
-        claims.values().removeIf(claim -> claim.holder() == holder);
+    synchronized void release(PeerClient client) {
+        claims.values().removeIf(claim -> claim.client() == client);
     }
 
     synchronized boolean isClaimed(String name) {

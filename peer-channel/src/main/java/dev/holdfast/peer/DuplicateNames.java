@@ -9,20 +9,24 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Finds agents that run under one name at the same time, as they do after a disk was cloned. A certificate identifies
- * one process. A host with two addresses therefore counts once, and after a restart the old process is never heard
- * again. This class is thread-safe.
+ * Detects agents that run under the same name at the same time, as happens after a disk is cloned. Agents are told
+ * apart by their certificates, which are unique to a process. A host with two addresses therefore counts once. A
+ * restart is not reported either, because the old and the new process are never active at the same time. This class is
+ * thread-safe.
  */
 final class DuplicateNames {
-    /** Long enough to give up a dead connection to one of the two, and to connect to the other. */
-    private static final Duration MEMORY = Duration.ofSeconds(20);
+    /**
+     * How long a silent process is remembered. This is long enough for a connection to one of two duplicates to time
+     * out, and for a connection to the other to be established.
+     */
+    private static final Duration RETENTION = Duration.ofSeconds(20);
 
     private static final int MAX_PROCESSES = 256;
 
-    private final Map<AuthenticatedPeer, Heard> processes = new HashMap<>();
+    private final Map<AuthenticatedPeer, Activity> processes = new HashMap<>();
 
-    private record Heard(String name, InetAddress address, long firstNanos, long lastNanos) {
-        boolean conflictsWith(Heard other) {
+    private record Activity(String name, InetAddress address, long firstNanos, long lastNanos) {
+        boolean conflictsWith(Activity other) {
             return name.equals(other.name)
                     && !address.equals(other.address)
                     && lastNanos - other.firstNanos > 0
@@ -30,23 +34,25 @@ final class DuplicateNames {
         }
     }
 
-    /** Records a sign of life of an agent. */
+    /** Records that an agent has just sent a message. */
     synchronized void record(AuthenticatedPeer peer, InetAddress address, long nowNanos) {
-        Heard before = processes.get(peer);
+        Activity before = processes.get(peer);
         if (before != null) {
-            processes.put(peer, new Heard(peer.name(), before.address(), before.firstNanos(), nowNanos));
+            processes.put(peer, new Activity(peer.name(), before.address(), before.firstNanos(), nowNanos));
         } else if (processes.size() < MAX_PROCESSES) {
-            processes.put(peer, new Heard(peer.name(), address, nowNanos, nowNanos));
+            processes.put(peer, new Activity(peer.name(), address, nowNanos, nowNanos));
         }
     }
 
-    /** Returns the addresses of the agents that share a name, by that name. */
+    /** Returns each duplicate name, with the addresses of the agents that use it. */
     synchronized Map<String, Set<InetAddress>> find(long nowNanos) {
-        processes.values().removeIf(heard -> nowNanos - heard.lastNanos() > MEMORY.toNanos());
+        processes.values().removeIf(activity -> nowNanos - activity.lastNanos() > RETENTION.toNanos());
         Map<String, Set<InetAddress>> duplicates = new HashMap<>();
-        for (Heard heard : processes.values()) {
-            if (processes.values().stream().anyMatch(heard::conflictsWith)) {
-                duplicates.computeIfAbsent(heard.name(), _ -> new HashSet<>()).add(heard.address());
+        for (Activity activity : processes.values()) {
+            if (processes.values().stream().anyMatch(activity::conflictsWith)) {
+                duplicates
+                        .computeIfAbsent(activity.name(), _ -> new HashSet<>())
+                        .add(activity.address());
             }
         }
         return duplicates;

@@ -133,8 +133,8 @@ abstract class PeerConnection extends SimpleChannelInboundHandler<ByteBuf> {
             if (identity.isSelf(peer)) {
                 disconnect(PeerRefusal.SELF);
             } else if (peer.name().equals(identity.name())) {
-                recordSignOfLife(identity.self(), channel.localAddress());
-                recordSignOfLife(peer, channel.remoteAddress());
+                recordActivity(identity.self(), channel.localAddress());
+                recordActivity(peer, channel.remoteAddress());
                 disconnect(PeerRefusal.NAME_TAKEN, "both agents are named " + peer.name());
             } else {
                 remotePeer = peer;
@@ -181,12 +181,12 @@ abstract class PeerConnection extends SimpleChannelInboundHandler<ByteBuf> {
             disconnect(PeerRefusal.MALFORMED, "expected a request number followed by UTF-8 text");
         } else if (!disconnected) {
             expectFrame();
-            recordSignOfLife(remotePeer, channel.remoteAddress());
+            recordActivity(remotePeer, channel.remoteAddress());
             onFrame(new Frame(frame.readInt(), frame.toString(StandardCharsets.UTF_8)));
         }
     }
 
-    private void recordSignOfLife(@Nullable AuthenticatedPeer peer, SocketAddress address) {
+    private void recordActivity(@Nullable AuthenticatedPeer peer, SocketAddress address) {
         if (peer != null && address instanceof InetSocketAddress socket) {
             duplicateNames.record(peer, socket.getAddress(), System.nanoTime());
         }
@@ -201,7 +201,8 @@ abstract class PeerConnection extends SimpleChannelInboundHandler<ByteBuf> {
         ByteBuf frame = channel.alloc().buffer(Integer.BYTES + length).writeInt(id);
         ByteBufUtil.reserveAndWriteUtf8(frame, body, length);
         ChannelPromise sent = channel.newPromise();
-        // One task wakes the loop once. Nearly every write completes at once, and needs no timer.
+        // Do this in a single task, so that the event loop is woken only once. Most writes complete immediately and
+        // need no timer.
         channel.eventLoop().execute(() -> {
             if (!channel.writeAndFlush(frame, sent).isDone()) {
                 Future<?> timer = startRequestTimer();

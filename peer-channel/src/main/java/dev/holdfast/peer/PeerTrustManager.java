@@ -13,9 +13,10 @@ import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Trusts a certificate if and only if its {@linkplain ClusterSecret#certificateSerial serial number} fits its key, its
- * subject and one of the cluster's secrets. The handshake proves that the peer has that key. The other fields are not
- * used: an agent's address proves nothing, and its clock may be wrong.
+ * Trusts a certificate if and only if its {@linkplain ClusterSecret#certificateSerial serial number} was derived from
+ * its public key, its subject and one of the cluster's secrets. The TLS handshake proves that the peer has the matching
+ * private key. Host names and validity dates are not checked, because an agent's address proves nothing and its clock
+ * may be wrong.
  */
 final class PeerTrustManager extends X509ExtendedTrustManager {
     private static final Pattern SUBJECT = Pattern.compile("CN=([A-Za-z0-9._-]{1,253})");
@@ -54,7 +55,7 @@ final class PeerTrustManager extends X509ExtendedTrustManager {
         if (chain == null || chain.length != 1 || !(chain[0] instanceof X509Certificate certificate)) {
             throw new UntrustedCertificateException(PeerRefusal.WRONG_TOKEN);
         }
-        if (secrets.stream().noneMatch(secret -> vouchesFor(secret, certificate))) {
+        if (secrets.stream().noneMatch(secret -> hasValidSerial(secret, certificate))) {
             throw new UntrustedCertificateException(PeerRefusal.WRONG_TOKEN);
         }
         var _ = identify(certificate);
@@ -69,7 +70,7 @@ final class PeerTrustManager extends X509ExtendedTrustManager {
         return new AuthenticatedPeer(subject.group(1), certificate.getSerialNumber());
     }
 
-    private static boolean vouchesFor(ClusterSecret secret, X509Certificate certificate) {
+    private static boolean hasValidSerial(ClusterSecret secret, X509Certificate certificate) {
         BigInteger expected =
                 secret.certificateSerial(certificate.getPublicKey(), certificate.getSubjectX500Principal());
         return MessageDigest.isEqual(

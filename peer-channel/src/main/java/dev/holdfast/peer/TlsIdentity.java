@@ -46,7 +46,7 @@ final class TlsIdentity {
     /**
      * Creates a new key and certificate.
      *
-     * @param secrets the first secret vouches for the certificate; peers may use any of them
+     * @param secrets the first secret authenticates this agent's certificate; peers may use any of them
      */
     TlsIdentity(String name, List<ClusterSecret> secrets) throws GeneralSecurityException {
         this.name = name;
@@ -67,7 +67,7 @@ final class TlsIdentity {
 
     /** Returns key managers that offer this key and certificate. The store stays in memory. */
     static KeyManager[] keyManagers(PrivateKey key, X509Certificate certificate) throws GeneralSecurityException {
-        // Not PKCS12, whose key derivation would slow down the start and protect nothing.
+        // Avoid PKCS12, whose key derivation would slow down startup without protecting anything.
         KeyStore store = KeyStore.getInstance("JKS");
         try {
             store.load(null, null);
@@ -118,8 +118,8 @@ final class TlsIdentity {
         SSLEngine engine = context.createSSLEngine();
         engine.setUseClientMode(clientMode);
         engine.setEnabledProtocols(new String[] {"TLSv1.3"});
-        // Only the optimizing compiler, which the agent turns off, uses the processor's AES instructions. Without them,
-        // ChaCha20 takes a fifth of the time. RFC 8446, section 9.1 requires the second suite.
+        // The JVM only uses the CPU's AES instructions in the C2 compiler, which the agent disables. Without them,
+        // ChaCha20 is five times as fast. RFC 8446, section 9.1, requires the second suite.
         engine.setEnabledCipherSuites(new String[] {"TLS_CHACHA20_POLY1305_SHA256", "TLS_AES_128_GCM_SHA256"});
         engine.setNeedClientAuth(true);
         return engine;

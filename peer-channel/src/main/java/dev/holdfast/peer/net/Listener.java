@@ -33,9 +33,9 @@ public final class Listener implements AutoCloseable {
     /**
      * Starts listening.
      *
-     * @param maxClients further clients are disconnected at once
-     * @param onClient adds a new client's handlers; runs on the loop
-     * @throws IOException if the address can't be bound; nothing stays open then
+     * @param maxClients the connection limit, above which new clients are disconnected immediately
+     * @param onClient adds the handlers to a new client's pipeline, on the event loop
+     * @throws IOException if the address cannot be bound, in which case nothing is left open
      */
     public Listener(SocketAddress address, int maxClients, Consumer<Channel> onClient) throws IOException {
         ChannelFuture bound = new ServerBootstrap()
@@ -72,7 +72,7 @@ public final class Listener implements AutoCloseable {
         return server.localAddress();
     }
 
-    /** Disconnects all clients. Afterwards the address is free. */
+    /** Disconnects all clients, and waits until the address can be bound again. */
     @Override
     public void close() {
         var _ = server.close().awaitUninterruptibly();

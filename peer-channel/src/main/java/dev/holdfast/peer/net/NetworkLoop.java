@@ -61,7 +61,7 @@ public final class NetworkLoop {
         };
     }
 
-    /** Closes at once. Skips the TLS shutdown, which the other side could delay. */
+    /** Closes a channel immediately, without the TLS shutdown, which the other side could delay. */
     public static void close(Channel channel) {
         ChannelHandlerContext first = channel.pipeline().firstContext();
         var _ = first == null ? channel.close() : first.close();

@@ -1,20 +1,20 @@
 package dev.holdfast.vrrp.fsm;
 
 /**
- * The progress of a planned handover. First the MASTER resigns: it stops advertising but still answers for the
- * addresses. When a successor takes over, it leaves MASTER and keeps the addresses until the neighbors have learned
- * their new place.
+ * The progress of a planned handover. The MASTER first resigns, which means that it stops advertising but keeps the
+ * VIPs. When a successor appears, the router leaves MASTER and <em>lingers</em>: it keeps the VIPs until the neighbors
+ * have learned the successor's MAC address.
  */
 final class Handover {
-    /** No release planned. */
+    /** The release time while no release is scheduled. */
     static final long NONE = Long.MAX_VALUE;
 
     /** Extra time for the successor and the network, on top of the longest Skew_Time. */
     private static final long MARGIN_NANOS = 250_000_000;
 
     /**
-     * The second resignation covers packet loss: a backup that missed the first resignation follows the second, and a
-     * successor whose advertisement was lost answers it with another.
+     * The number of resignations to send. The second one covers packet loss: a BACKUP that missed the first one takes
+     * over, and a successor whose advertisement was lost responds with another.
      */
     private static final int RESIGNATIONS = 2;
 
@@ -31,8 +31,10 @@ final class Handover {
     private long releaseAtNanos = NONE;
 
     /**
-     * Starts a handover, or makes a running one stricter. The state to enter if nobody takes over is, from weakest to
-     * strictest: MASTER, BACKUP, INIT.
+     * Starts a handover, or updates the one in progress.
+     *
+     * @param requestedFallback the state to enter if no successor appears. If a handover is requested several times,
+     *     INIT takes precedence over BACKUP, and BACKUP over MASTER
      */
     void begin(VrrpState requestedFallback) {
         if (phase != Phase.RESIGNED) {
@@ -47,43 +49,43 @@ final class Handover {
         }
     }
 
-    /** Whether it waits for a successor. */
+    /** Returns whether the router has resigned and is waiting for a successor. */
     boolean hasResigned() {
         return phase == Phase.RESIGNED;
     }
 
-    /** Whether a successor was heard and the addresses are still here. */
+    /** Returns whether a successor has appeared, but the VIPs have not been released yet. */
     boolean isLingering() {
         return phase == Phase.LINGERING;
     }
 
-    /** Whether the router is stopping. */
+    /** Returns whether the router stops after the handover. */
     boolean isStopping() {
         return fallbackState == VrrpState.INIT;
     }
 
-    /** The state to enter if nobody takes over. */
+    /** Returns the state to enter if no successor appears. */
     VrrpState fallbackState() {
         return fallbackState;
     }
 
-    /** Uses up one resignation; false if none is left. */
+    /** Returns whether another resignation may be sent, and counts it. */
     boolean tryUseResignation() {
         return resignationsLeft-- > 0;
     }
 
-    /** How long to wait for a successor after a resignation, whatever its priority is. */
+    /** Returns how long to wait after a resignation, which is long enough for a successor of any priority. */
     static long waitNanos(RouterSettings settings) {
         return TimerMath.skewNanos(settings.version(), 1, settings.advertisementIntervalNanos()) + MARGIN_NANOS;
     }
 
-    /** A successor was heard. It may have announced itself before. */
+    /** Records the successor's first advertisement, which can arrive after its announcement. */
     void successorHeard(long now) {
         phase = Phase.LINGERING;
         releaseAtNanos = now + (announced ? VirtualRouter.LINGER_NANOS : VirtualRouter.ANNOUNCEMENT_TIMEOUT_NANOS);
     }
 
-    /** The successor announced its addresses. */
+    /** Records that the successor has announced the VIPs. */
     void announced(long now) {
         if (phase == Phase.LINGERING && !announced) {
             releaseAtNanos = Math.min(releaseAtNanos, now + VirtualRouter.LINGER_NANOS);
@@ -91,7 +93,7 @@ final class Handover {
         announced = true;
     }
 
-    /** When to release the addresses; {@link #NONE} if no release is planned. */
+    /** Returns when to release the VIPs, or {@link #NONE} if no release is scheduled. */
     long releaseAtNanos() {
         return releaseAtNanos;
     }

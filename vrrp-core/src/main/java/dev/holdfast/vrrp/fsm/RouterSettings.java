@@ -7,23 +7,22 @@ import dev.holdfast.vrrp.wire.VrrpVersion;
 /**
  * The parameters of a virtual router (RFC 9568 section 6.1).
  *
- * @param version the protocol's version; IPv6 implies 3
- * @param source the address that its advertisements come from, which breaks a tie between equal priorities
- * @param priority 1..255; 255 is the owner of the addresses
+ * @param version the protocol version, which must be 3 for IPv6
+ * @param source the source address of the advertisements, which breaks ties between equal priorities
+ * @param priority 1..255, where 255 marks the address owner
  * @param advertisementIntervalNanos version 2: whole seconds, 1..255; version 3: 10 ms..40.95 s in steps of 10 ms
- * @param preempt whether a higher priority takes the role from a running MASTER; see {@link #preempts(int)}
- * @param preemptDelayNanos how long to leave the role with a running MASTER before that, 0..1000 s
- * @param initialState BACKUP or MASTER. As in keepalived, MASTER only marks the preferred holder: {@code preempt =
- *     false} and the delay don't apply to it. Every router except an owner first listens for Master_Down_Interval, so
- *     that a returning host hears the current MASTER before it takes over
- * @param lowerPriorityNoAdvertisement keepalived's {@code lower_prio_no_advert}: a MASTER does not answer an advertisement that loses
- *     against it; the rival hears the next periodic one. It still announces its addresses. False is what RFC 9568
- *     section 6.4.3 asks for
- * @param higherPrioritySendAdvertisement keepalived's {@code higher_prio_send_advert}: as MASTER answer an advertisement that wins
- *     with a last one before becoming BACKUP. It makes the other MASTER announce its addresses again, so that the
- *     neighbors don't keep what this router announced last. False is the RFC, and keepalived's default
- * @param downTimerAdvertisements keepalived's {@code down_timer_adverts}, 1..100: after how many missed advertisements, and the skew,
- *     a BACKUP takes over. The RFC uses 3; lossy links need more
+ * @param preempt whether to take over from a MASTER with a lower priority; see {@link #preempts(int)}
+ * @param preemptDelayNanos how long to wait before preempting, 0..1000 s
+ * @param initialState BACKUP or MASTER. As in keepalived, MASTER only marks the preferred host, which always preempts
+ *     without a delay. Every router except the address owner starts as BACKUP, so that a returning host hears the
+ *     current MASTER before it takes over
+ * @param lowerPriorityNoAdvertisement keepalived's {@code lower_prio_no_advert}: whether a MASTER omits its immediate
+ *     response to a lower-priority MASTER, although RFC 9568 section 6.4.3 requires it. It still announces the VIPs
+ * @param higherPrioritySendAdvertisement keepalived's {@code higher_prio_send_advert}: whether a MASTER sends a final
+ *     advertisement before it yields. That makes the other MASTER announce the VIPs again, which corrects the
+ *     neighbors' caches. The RFC does not provide for it
+ * @param downTimerAdvertisements keepalived's {@code down_timer_adverts}: the number of missed advertisements after
+ *     which a BACKUP takes over, 1..100. The RFC specifies 3, but lossy links need more
  */
 public record RouterSettings(
         VrrpVersion version,
@@ -36,7 +35,7 @@ public record RouterSettings(
         boolean lowerPriorityNoAdvertisement,
         boolean higherPrioritySendAdvertisement,
         int downTimerAdvertisements) {
-    /** {@link #downTimerAdvertisements} of RFC 9568. */
+    /** The value of {@link #downTimerAdvertisements} that RFC 9568 specifies. */
     public static final int DEFAULT_DOWN_TIMER_ADVERTISEMENTS = 3;
 
     /** The largest {@link #downTimerAdvertisements}. */
@@ -68,8 +67,8 @@ public record RouterSettings(
     }
 
     /**
-     * Whether the role is taken from a running MASTER of lower priority: with {@link #preempt}, as the preferred holder
-     * (initial state MASTER), and always as the owner (RFC 9568 section 6.1, Preempt_Mode).
+     * Returns whether the router takes over from a MASTER with a lower priority. The preferred host and the address
+     * owner always do (RFC 9568 section 6.1, Preempt_Mode).
      *
      * @param effectivePriority 1..255, after trackers
      */
@@ -77,7 +76,7 @@ public record RouterSettings(
         return preempt || initialState == VrrpState.MASTER || effectivePriority == OWNER_PRIORITY;
     }
 
-    /** The delay that applies: none for the preferred holder and for the owner. */
+    /** Returns the effective preemption delay, which is zero for the preferred host and the address owner. */
     long preemptDelayNanos(int effectivePriority) {
         return initialState == VrrpState.MASTER || effectivePriority == OWNER_PRIORITY ? 0 : preemptDelayNanos;
     }

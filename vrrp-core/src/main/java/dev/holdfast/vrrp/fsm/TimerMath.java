@@ -3,8 +3,8 @@ package dev.holdfast.vrrp.fsm;
 import dev.holdfast.vrrp.wire.VrrpVersion;
 
 /**
- * The intervals of RFC 9568 section 6.1 and RFC 3768 section 6.1, in whole nanoseconds. With a coarser unit, close
- * priorities would get the same deadline at short intervals.
+ * Computes the intervals of RFC 9568 section 6.1 and RFC 3768 section 6.1. The unit is nanoseconds, because with a
+ * coarser one, adjacent priorities would get the same deadline at short advertisement intervals.
  */
 public final class TimerMath {
     private static final long SECOND_NANOS = 1_000_000_000L;
@@ -12,8 +12,8 @@ public final class TimerMath {
     private TimerMath() {}
 
     /**
-     * Skew_Time: how much longer than the others a router of this priority waits. Version 2: (256 - priority) / 256 s.
-     * Version 3: (256 - priority) / 256 of the interval.
+     * Returns Skew_Time, the extra delay that lets routers with a higher priority take over first. It is (256 -
+     * priority) / 256 of one second in version 2, and of the advertisement interval in version 3.
      *
      * @param priority 1..255
      * @param intervalNanos the MASTER's advertisement interval; ignored in version 2
@@ -27,8 +27,8 @@ public final class TimerMath {
     }
 
     /**
-     * Master_Down_Interval (version 3 says Active_Down_Interval): how long a BACKUP waits for the MASTER to be heard,
-     * three intervals and the skew.
+     * Returns Master_Down_Interval (Active_Down_Interval in RFC 9568), which is how long a BACKUP waits for an
+     * advertisement before it takes over: three intervals plus Skew_Time.
      *
      * @param priority 1..255
      * @param intervalNanos the MASTER's advertisement interval

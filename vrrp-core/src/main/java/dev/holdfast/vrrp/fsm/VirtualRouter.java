@@ -12,44 +12,47 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state machine of one virtual router (RFC 9568 section 6.4; RFC 3768 section 6.4 for version 2), plus a FAULT
- * state. It has no clock, no thread and no I/O. Methods take the time in nanoseconds of a monotonic clock with any
- * origin, and pass actions to the consumer before they return.
+ * The state machine of one virtual router (RFC 9568 section 6.4, or RFC 3768 section 6.4 for version 2), with an
+ * additional FAULT state. It has no clock or thread, and performs no I/O. Its methods take the current time, in
+ * nanoseconds of any monotonic clock, and pass the resulting actions to a consumer before they return.
  *
- * <p>Not thread-safe. The consumer must not call back into the router; it reports its results after the call. The
- * steady state ({@link #advertisementReceived} as BACKUP, {@link #timerExpired} as MASTER) does not allocate.
+ * <p>This class is not thread-safe, and the consumer must not call back into it. The steady state ({@link
+ * #advertisementReceived} as BACKUP, and {@link #timerExpired} as MASTER) allocates no memory.
  *
- * <p>The order of actions is: the resignation, while the addresses are still here; then {@link StateChanged}; then the
- * actions of the new state. A new MASTER advertises first, because the timer of the next BACKUP may expire at any
- * moment.
+ * <p>In a transition, any resignation (an advertisement with priority 0) comes first, while the VIPs are still on this
+ * host. It is followed by {@link StateChanged}, and then by the actions of the new state. A new MASTER advertises
+ * before it adds the VIPs, because the timer of the next BACKUP may expire at any moment.
  *
- * <p>The router detects stalls. A MASTER that was silent for longer than Master_Down_Interval (its host was stopped,
- * paused or overloaded) may have a successor. On the next event it releases the addresses and listens for
- * Master_Down_Interval, even as the owner. It does not resign: the other backups would think that the successor had
- * resigned, and would take over after Skew_Time.
+ * <p>The router also detects stalls. If a MASTER has been silent for longer than Master_Down_Interval, because its host
+ * was suspended or overloaded, another router may have taken over. On the next event it therefore releases the VIPs and
+ * listens for Master_Down_Interval, even if it is the address owner. It does not resign, because the BACKUPs would
+ * attribute the resignation to the new MASTER, and take over after Skew_Time.
  *
- * <p>A planned handover ({@link #handOver}, {@link #leave}) extends the RFC, in which nobody holds the addresses for
- * Skew_Time after a resignation. Here the router stays MASTER until it hears its successor. It then keeps the addresses
- * until {@value #LINGER_NANOS} ns after the successor has announced them ({@link #successorAnnounced}), at most {@value
- * #ANNOUNCEMENT_TIMEOUT_NANOS} ns. During this time it neither advertises nor announces.
+ * <p>A planned handover ({@link #handOver} or {@link #leave}) extends the RFC, in which no host has the VIPs for
+ * Skew_Time after a resignation. Here, the router remains MASTER until it hears its successor. It then
+ * <em>lingers</em>: it keeps the VIPs, without advertising or announcing them, until {@link #LINGER_NANOS} after the
+ * successor has announced them, or for {@link #ANNOUNCEMENT_TIMEOUT_NANOS} if no announcement arrives.
  */
 public final class VirtualRouter {
-    /** The time over which the failovers of routers in doubt are spread. It fits into the margin of a handover. */
+    /**
+     * The range over which the timers of routers {@linkplain #setInDoubt in doubt} are staggered by priority. It must
+     * be shorter than the margin that a {@link Handover} allows for its successor.
+     */
     private static final long IN_DOUBT_SPREAD_NANOS = 200_000_000;
 
     /**
-     * The time from the successor's announcement to the release. Meanwhile this host still serves neighbors that
-     * missed the announcement or had just asked, and the successor can repeat it.
+     * How long the VIPs are kept after the successor has announced them. In this time, the successor repeats its
+     * announcement, and this host serves the neighbors that have missed it.
      */
     public static final long LINGER_NANOS = 150_000_000;
 
-    /** The time from the successor's advertisement to the release, if no announcement arrives. */
+    /** How long the VIPs are kept after the successor's first advertisement, if no announcement arrives. */
     public static final long ANNOUNCEMENT_TIMEOUT_NANOS = 500_000_000;
 
-    /** Three advertisements at the default interval. */
+    /** Three advertisement intervals at the default setting; see {@link #shortestMasterDownNanos}. */
     private static final long TOLERATED_STALL_NANOS = 3_000_000_000L;
 
-    /** No deadline, no preemption planned. */
+    /** The value of a time that is not set. */
     private static final long NONE = Long.MAX_VALUE;
 
     private static final SendAdvertisement RESIGN = new SendAdvertisement(0);
@@ -67,49 +70,48 @@ public final class VirtualRouter {
     private boolean inGroup;
     private final Handover handover = new Handover();
 
-    /** BACKUP, FAULT: after a handover, priorities don't count until the MASTER is gone. */
+    /** Whether this router defers to any MASTER regardless of priority, as it does after a handover. */
     private boolean preemptionSuspended;
 
     private boolean inDoubt;
 
-    /** None of its advertisements leaves this host. */
+    /** Whether this host is failing to send advertisements, for example because of its firewall. */
     private boolean cannotSend;
 
-    /** BACKUP in a group: its timer has expired, but it waits for the other members. */
+    /** Whether this BACKUP's timer has expired, and it is only waiting for the other members of its sync group. */
     private boolean ready;
 
-    /** BACKUP: the base of Skew_Time and Master_Down_Interval; Active_Adver_Interval in the RFC. */
+    /** The RFC's Active_Adver_Interval, from which a BACKUP computes Skew_Time and Master_Down_Interval. */
     private long activeIntervalNanos;
 
-    /** BACKUP: when the preemption delay ends; NONE until the first advertisement of a lower priority arrives. */
+    /** When a BACKUP's preemption delay ends, or NONE if it has not heard a lower-priority MASTER. */
     private long preemptAtNanos = NONE;
 
-    /** BACKUP: why the MASTER counts as gone when the running timer expires. */
+    /** The reason to report if this BACKUP's timer expires and it becomes MASTER. */
     private TransitionReason failoverReason = TransitionReason.MASTER_DOWN;
 
-    /** BACKUP: the wait was restarted after a stall of this host, and nobody has been heard since. */
+    /** Whether a BACKUP has restarted its timer after a stall, and has received no advertisement since. */
     private boolean waitRestarted;
 
-    /** MASTER: when it last advertised. The timers of the other routers run from this time. */
+    /** When this MASTER last advertised, which is when the other routers restarted their timers. */
     private long advertisedAtNanos;
 
     /**
-     * MASTER: the earliest time for the next immediate answer to a rival. Without this limit, two routers that both
-     * think they win would answer each other as fast as the link allows.
+     * The earliest time at which this MASTER may respond to another MASTER again. Without this limit, two routers that
+     * both consider themselves the winner would respond to each other as fast as the link allows.
      */
     private long answerAgainAtNanos;
 
-    /** Set for group members other than the one that breaks ties. */
+    /** Whether another member of the sync group decides ties; see {@link #joinGroup}. */
     private boolean defersTieBreak;
 
-    /** MASTER: when a rival of the same priority and a higher address was heard first; NONE if none was. */
+    /** When this MASTER first heard another one with the same priority and a higher address, or NONE. */
     private long tiedSinceNanos = NONE;
 
     /**
-     * Creates a router in INIT.
+     * Creates a router in the INIT state.
      *
-     * @param settings its configuration
-     * @param actions receives each action at once
+     * @param actions receives each action synchronously
      */
     public VirtualRouter(RouterSettings settings, Consumer<? super VrrpAction> actions) {
         this.settings = settings;
@@ -118,17 +120,15 @@ public final class VirtualRouter {
         this.activeIntervalNanos = settings.advertisementIntervalNanos();
     }
 
-    /** The current state. */
     public VrrpState state() {
         return state;
     }
 
-    /** The current settings. */
     public RouterSettings settings() {
         return settings;
     }
 
-    /** When {@link #timerExpired} is due, on the clock of the callers' {@code now}; {@link Long#MAX_VALUE}: never. */
+    /** Returns when {@link #timerExpired} must be called, or {@link Long#MAX_VALUE} if no timer is running. */
     public long deadlineNanos() {
         long release = handover.releaseAtNanos();
         if (release == NONE || deadlineNanos == NONE) {
@@ -137,17 +137,17 @@ public final class VirtualRouter {
         return release - deadlineNanos < 0 ? release : deadlineNanos;
     }
 
-    /** The priority that its advertisements carry and that it compares others with, 1..255. */
+    /** Returns the priority after the trackers' weights have been applied, from 1 to 255. */
     public int effectivePriority() {
         return advertisement.priority();
     }
 
-    /** The MASTER's advertisement interval as far as this router knows it; its own while it is MASTER. */
+    /** Returns the last known advertisement interval of the MASTER, which may be this router. */
     public long activeIntervalNanos() {
         return state == VrrpState.MASTER ? settings.advertisementIntervalNanos() : activeIntervalNanos;
     }
 
-    /** Master_Down_Interval: how long the others may be silent before this router takes over. */
+    /** Returns Master_Down_Interval, which is how long the MASTER may be silent before this router takes over. */
     public long masterDownNanos() {
         return downIntervalNanos(settings.downTimerAdvertisements());
     }
@@ -158,8 +158,8 @@ public final class VirtualRouter {
     }
 
     /**
-     * Leaves INIT: an owner becomes MASTER at once; any other router becomes BACKUP and listens for
-     * Master_Down_Interval. A router with a fault enters FAULT. In any other state nothing happens.
+     * Starts the router, unless it is already running. A router with a fault enters FAULT, the address owner becomes
+     * MASTER immediately, and any other router becomes BACKUP and listens for Master_Down_Interval.
      */
     public void start(long now) {
         if (state != VrrpState.INIT) {
@@ -173,22 +173,20 @@ public final class VirtualRouter {
     }
 
     /**
-     * Handles an advertisement that has passed all checks. It ignores one from its own address (a reflected packet).
+     * Handles a valid advertisement. One from this router's own address is ignored, because the network has reflected
+     * it.
      *
-     * <p>As BACKUP: priority 0 shortens the wait to Skew_Time. An advertisement that it obeys restarts Master_Down_Interval
-     * (version 3 adopts its interval). It ignores a MASTER that it preempts, so the timer runs out.
+     * <p>A BACKUP shortens its timer to Skew_Time if the MASTER resigns with priority 0. Otherwise it restarts the
+     * timer, unless it intends to preempt the sender, in which case it lets the timer expire.
      *
-     * <p>As MASTER: it steps down for a higher priority, or the same from a higher address. It answers other advertisements at
-     * once, a rival at most twice per interval. After a rival it also announces, because the rival's gratuitous ARP has
-     * redirected the neighbors.
+     * <p>A MASTER steps down if the sender has a higher priority, or the same priority and a higher address. Otherwise
+     * it responds with an advertisement, at most twice per interval. It also announces the VIPs again, because the
+     * other MASTER's gratuitous ARP has redirected the neighbors.
      *
-     * @param now the time
-     * @param priority 0..255
-     * @param family the family of the sender's address
-     * @param sourceHigh the sender's address, as in {@link IpAddress#high()}
-     * @param sourceLow as in {@link IpAddress#low()}
-     * @param intervalNanos the interval it carries, more than 0; version 2 ignores it, because a mismatch is refused
-     *     earlier
+     * @param priority the sender's priority, from 0 to 255
+     * @param sourceHigh the {@linkplain IpAddress#high() upper half} of the sender's address
+     * @param sourceLow the {@linkplain IpAddress#low() lower half} of the sender's address
+     * @param intervalNanos the sender's advertisement interval, which must be positive. Only version 3 uses it
      */
     public void advertisementReceived(
             long now, int priority, IpFamily family, long sourceHigh, long sourceLow, long intervalNanos) {
@@ -211,13 +209,13 @@ public final class VirtualRouter {
     }
 
     /**
-     * Handles the deadline: a MASTER advertises, a BACKUP takes over. Does nothing if called early or without a
-     * deadline. Pass in waiting advertisements first, or a stall of this host looks like a silent MASTER.
+     * Handles the deadline, at which a MASTER advertises and a BACKUP takes over. An early call does nothing. Pass in
+     * all queued advertisements first, because a stall of this host would otherwise look like a silent MASTER.
      *
-     * <p>A BACKUP that is called more than one advertisement interval late may have missed an advertisement: the kernel queues
-     * advertisements for a stopped process, but a paused host loses them. So it listens for Master_Down_Interval again. This
-     * makes a real outage longer, but avoids a wrong failover. It waits again only once until it hears an advertisement, so a
-     * host that is always late still takes over.
+     * <p>If the call is more than one advertisement interval late, a BACKUP may have missed an advertisement: the
+     * kernel queues packets for a stopped process, but a paused virtual machine loses them. The BACKUP then listens for
+     * another Master_Down_Interval, which prolongs a real outage but avoids a spurious failover. It does so only once
+     * until the next advertisement arrives, so that a host that is always late still takes over.
      */
     public void timerExpired(long now) {
         long due = deadlineNanos();
@@ -242,12 +240,11 @@ public final class VirtualRouter {
     }
 
     /**
-     * Trackers or an operator changed the priority. A MASTER advertises it at once: backups that now outrank it stop
-     * obeying with the first advertisement they hear, and their preemption delay starts sooner. It does not resign: without a
-     * better backup that would only interrupt the service. A BACKUP's timer moves by the difference in skew. If it now
-     * outranks the MASTER, it takes over at the latest one Master_Down_Interval after the last advertisement it obeyed.
+     * Changes the effective priority. A MASTER advertises it immediately, so that a BACKUP that now has a higher
+     * priority can begin to preempt. The MASTER does not resign, because that would only interrupt the service if no
+     * better BACKUP exists. A BACKUP adjusts its timer to its new Skew_Time.
      *
-     * @param priority 1..255; 255 makes it the owner, which is MASTER at once
+     * @param priority from 1 to 255. With 255, the router is the address owner and becomes MASTER immediately
      */
     public void priorityChanged(long now, int priority) {
         RouterSettings.requirePriority(priority);
@@ -268,10 +265,8 @@ public final class VirtualRouter {
     }
 
     /**
-     * Enters FAULT until {@link #faultCleared}; a MASTER resigns and releases the addresses. A fault raised in INIT
-     * applies at the start. With several faults, the first is the reason.
-     *
-     * @param reason what failed
+     * Enters FAULT until {@link #faultCleared} is called. A MASTER resigns and releases the VIPs. A fault that is
+     * raised in INIT takes effect when the router starts. Of several faults, only the first reason is reported.
      */
     public void faultRaised(long now, TransitionReason reason) {
         if (fault != null) {
@@ -283,8 +278,8 @@ public final class VirtualRouter {
     }
 
     /**
-     * Clears this router's own faults. As after a start, the owner becomes MASTER and any other router listens first.
-     * It stays in FAULT while its group has a fault.
+     * Clears this router's own fault. It then rejoins the election as it does after a start, unless another member of
+     * its sync group has a fault.
      */
     public void faultCleared(long now) {
         checkForStall(now);
@@ -293,8 +288,8 @@ public final class VirtualRouter {
     }
 
     /**
-     * Stops at once and enters INIT: a MASTER sends priority 0, so that the next one need not wait, and releases the
-     * addresses.
+     * Stops immediately and enters INIT. A MASTER releases the VIPs, and resigns so that its successor does not have to
+     * wait for Master_Down_Interval.
      */
     public void stop(long now) {
         checkForStall(now);
@@ -307,8 +302,8 @@ public final class VirtualRouter {
     }
 
     /**
-     * Stops with a handover and enters INIT. A MASTER is done when it has released its addresses ({@link
-     * #holdsAddresses}): a successor has them, or none came. In other states the router stops at once.
+     * Stops gracefully and enters INIT. A MASTER first hands over, and has finished when {@link #holdsAddresses}
+     * returns false. In any other state, the router stops immediately.
      */
     public void leave(long now) {
         checkForStall(now);
@@ -320,10 +315,9 @@ public final class VirtualRouter {
     }
 
     /**
-     * Gives the role to another router, at an operator's request: a MASTER resigns, and becomes BACKUP when it hears a
-     * successor. From then on it obeys any MASTER, whatever the priorities and {@code preempt} say, until that one
-     * resigns or is silent for Master_Down_Interval, or until {@link #resumePreemption}. Without a successor it stays
-     * MASTER. In other states nothing happens.
+     * Hands the VIPs over to another router, if this one is MASTER. The router resigns, and becomes BACKUP when it
+     * hears a successor. If there is none, it remains MASTER. After a handover, preemption is suspended until the new
+     * MASTER resigns or fails, or until {@link #resumePreemption} is called.
      */
     public void handOver(long now) {
         boolean wasMaster = state == VrrpState.MASTER;
@@ -331,12 +325,12 @@ public final class VirtualRouter {
         if (state == VrrpState.MASTER) {
             beginHandover(now, VrrpState.MASTER);
         } else if (wasMaster) {
-            // The host stalled and another router took over. Leave the role there, as requested.
+            // The host has stalled, so another router has taken over. Leave the VIPs there, as requested.
             preemptionSuspended = true;
         }
     }
 
-    /** The successor in a handover told the neighbors that it has the addresses. Without a handover nothing happens. */
+    /** Records that the successor has announced the VIPs. This has no effect unless a handover is in progress. */
     public void successorAnnounced(long now) {
         checkForStall(now);
         if (handover.hasResigned() || handover.isLingering()) {
@@ -345,46 +339,47 @@ public final class VirtualRouter {
     }
 
     /**
-     * Sets whether advertisements leave this host. A MASTER that can't send gives way to any other MASTER, regardless of
-     * priority, and obeys that one until it is gone or until {@link #resumePreemption}.
+     * Sets whether this host is able to send advertisements. A MASTER that is not yields to any other MASTER regardless
+     * of priority, and then suspends preemption as it does after a handover.
      */
     public void setCanSend(boolean canSend) {
         cannotSend = !canSend;
     }
 
     /**
-     * Sets whether this host doubts that it could serve, for example before its first health check. It then does not preempt. If a MASTER that it
-     * heard goes away, it waits longer than the lowest priority would, so that other BACKUPs come first.
+     * Sets whether the router is <em>in doubt</em>, meaning that its host may be unable to serve clients, for example
+     * because a health check has no result yet. Such a router does not preempt. When the MASTER fails, it waits longer
+     * than a router of the lowest priority would, so that any healthy BACKUP takes over first.
      */
     public void setInDoubt(boolean inDoubt) {
         this.inDoubt = inDoubt;
     }
 
-    /** Lets priorities count again after a handover, for example on a reload. */
+    /** Allows the router to preempt again after a handover, for example when the configuration is reloaded. */
     public void resumePreemption(long now) {
         checkForStall(now);
         preemptionSuspended = false;
     }
 
-    /** Whether it is a MASTER that has resigned and waits for its successor; it must not announce its addresses. */
+    /** Returns whether this MASTER has resigned and is waiting for a successor. It must not announce its VIPs then. */
     public boolean isHandingOver() {
         return handover.hasResigned();
     }
 
-    /** Whether the addresses belong on this host: it is MASTER, or is finishing a handover. */
+    /** Returns whether the VIPs should be on this host, because the router is MASTER or lingering after a handover. */
     public boolean holdsAddresses() {
         return state == VrrpState.MASTER || handover.isLingering();
     }
 
-    /** Whether preemption is suspended, for example after a handover. */
+    /** Returns whether the router defers to any MASTER regardless of priority, for example after a handover. */
     public boolean isPreemptionSuspended() {
         return preemptionSuspended || (inDoubt && state != VrrpState.MASTER);
     }
 
     /**
-     * Applies new settings without leaving the state. The effective priority follows only where the configured one has
-     * changed, so that a tracker's weight survives a reload. A MASTER advertises changes at once; a BACKUP whose timing
-     * changes restarts its timer, because the old deadline may be too early for the new interval.
+     * Applies new settings without changing the state. The effective priority is only reset if the configured one has
+     * changed, so that a tracker's weight survives a reload. A MASTER advertises the changes immediately. A BACKUP
+     * restarts its timer if the interval has changed, because the old deadline may be too early for the new interval.
      */
     public void reconfigure(long now, RouterSettings settings) {
         checkForStall(now);
@@ -419,19 +414,19 @@ public final class VirtualRouter {
     }
 
     /**
-     * From now on the members of a group decide together who takes over. Where this router would become MASTER by
-     * itself, it stays BACKUP and {@link #isReady}, until {@link #becomeMaster}. A MASTER stays one.
+     * Makes this router a member of a sync group. Instead of becoming MASTER by itself, it then becomes {@linkplain
+     * #isReady ready} and waits for {@link #becomeMaster}. A router that is already MASTER remains so.
      *
-     * @param breaksTies whether this member gives way to a higher address at once. The others wait for the rival's
-     *     next advertisement. Otherwise two hosts that each have the higher address on one link would both give up the role,
-     *     again and again
+     * @param breaksTies whether this member yields immediately to a MASTER with the same priority and a higher address.
+     *     The other members wait for that MASTER's next advertisement. Otherwise, two hosts that each have the higher
+     *     address on one link would keep yielding to each other
      */
     public void joinGroup(boolean breaksTies) {
         inGroup = true;
         defersTieBreak = !breaksTies;
     }
 
-    /** Leaves the group. A failover that the group held back happens after another Master_Down_Interval. */
+    /** Leaves the sync group. A router that was ready listens for another Master_Down_Interval before it takes over. */
     public void leaveGroup(long now) {
         inGroup = false;
         defersTieBreak = false;
@@ -442,17 +437,17 @@ public final class VirtualRouter {
         groupFaultChanged(now, false);
     }
 
-    /** Whether it is a BACKUP that only waits for its group to take over. An advertisement that it obeys resets this. */
+    /** Returns whether this BACKUP would have become MASTER, but is waiting for the rest of its sync group. */
     public boolean isReady() {
         return ready;
     }
 
-    /** Whether a fault of its own is raised, whatever its group does. */
+    /** Returns whether this router has a fault of its own, as opposed to one of its sync group. */
     public boolean hasFault() {
         return fault != null;
     }
 
-    /** The group takes over: a ready BACKUP becomes MASTER, for the reason that made it ready. */
+    /** Makes a {@linkplain #isReady ready} BACKUP the MASTER, because its sync group is taking over. */
     public void becomeMaster(long now) {
         if (ready) {
             transition(now, VrrpState.MASTER, failoverReason);
@@ -460,20 +455,20 @@ public final class VirtualRouter {
     }
 
     /**
-     * The group gives up the role: a MASTER becomes BACKUP. No successor was heard on this link, so it resigns. Then
-     * its successor need not wait for Master_Down_Interval.
+     * Makes a MASTER a BACKUP, because another member of its sync group has left MASTER. The router resigns, so that
+     * its successor does not have to wait for Master_Down_Interval.
      */
     public void becomeBackup(long now) {
         checkForStall(now);
         if (handover.hasResigned()) {
-            // The other members already have a successor. This one keeps its addresses until it has one too.
+            // The other members already have a successor. This one keeps its VIPs until it has one too.
             handover.begin(VrrpState.BACKUP);
         } else if (state == VrrpState.MASTER) {
             transition(now, VrrpState.BACKUP, TransitionReason.SYNC_GROUP);
         }
     }
 
-    /** Sets whether any member of the group has a fault. FAULT lasts until neither the group nor this router has one. */
+    /** Sets whether any member of the sync group has a fault, which keeps this router in FAULT too. */
     public void groupFaultChanged(long now, boolean faulty) {
         if (faulty == groupFault) {
             return;
@@ -525,7 +520,7 @@ public final class VirtualRouter {
         }
     }
 
-    /** Becomes MASTER. A group member only becomes ready. */
+    /** Becomes MASTER or, in a sync group, ready to become MASTER. */
     private void takeOver(long now, TransitionReason reason) {
         if (inGroup) {
             ready = true;
@@ -537,8 +532,9 @@ public final class VirtualRouter {
     }
 
     /**
-     * Others may have taken over once the MASTER has been silent for Master_Down_Interval. In a handover it is silent
-     * on purpose, so the stall is measured from its deadline instead.
+     * Applies what has become due before the current event: it ends the lingering after a handover, and leaves MASTER
+     * after a stall. During a handover the MASTER is silent on purpose, so a stall is measured from its deadline
+     * instead of from its last advertisement.
      */
     private void checkForStall(long now) {
         if (handover.isLingering() && now - handover.releaseAtNanos() >= 0) {
@@ -562,8 +558,9 @@ public final class VirtualRouter {
     }
 
     /**
-     * The time after which another router may have taken over. Others may wait for fewer advertisements than this one, so more
-     * than the RFC's three count only up to {@link #TOLERATED_STALL_NANOS}.
+     * Returns how long this MASTER can be silent before another router may have taken over. The others may be
+     * configured to wait for fewer advertisements, so a setting above the RFC's three only counts up to {@link
+     * #TOLERATED_STALL_NANOS}.
      */
     private long shortestMasterDownNanos() {
         long standard = downIntervalNanos(RouterSettings.DEFAULT_DOWN_TIMER_ADVERTISEMENTS);
@@ -583,7 +580,7 @@ public final class VirtualRouter {
         deadlineNanos = now + Handover.waitNanos(settings);
     }
 
-    /** Whoever advertises after our resignation is the MASTER now, whatever its priority is. */
+    /** Treats any router that advertises after the resignation as the successor, regardless of its priority. */
     private void onAdvertisementAfterResigning(long now, int priority, long intervalNanos) {
         if (priority == 0) {
             return;
@@ -637,7 +634,10 @@ public final class VirtualRouter {
         }
     }
 
-    /** Whether an advertisement of this priority, not 0, keeps a BACKUP waiting; starts and ends the preemption delay. */
+    /**
+     * Returns whether this BACKUP accepts a MASTER with the given priority, as opposed to preempting it. This also
+     * starts and cancels the preemption delay.
+     */
     private boolean defersTo(long now, int priority) {
         if (priority >= effectivePriority() || !settings.preempts(effectivePriority()) || isPreemptionSuspended()) {
             preemptAtNanos = NONE;
@@ -662,14 +662,18 @@ public final class VirtualRouter {
         } else {
             if (now - answerAgainAtNanos >= 0 && !settings.lowerPriorityNoAdvertisement()) {
                 sendAdvertisement(now);
-                // Half an interval: answer each periodic advertisement of the rival, but not its answers to ours.
+                // With half an interval, this router responds to each periodic advertisement of the other MASTER, but
+                // not to that MASTER's responses.
                 answerAgainAtNanos = now + Math.min(intervalNanos, settings.advertisementIntervalNanos()) / 2;
             }
             actions.accept(ANNOUNCE);
         }
     }
 
-    /** Whether to lose a tie now. A member that defers the tie-break first waits to see if the rival's group resigns. */
+    /**
+     * Returns whether to yield to a MASTER with the same priority and a higher address. A member that does not break
+     * ties for its sync group first gives the other group time to resign.
+     */
     private boolean losesTie(long now, long intervalNanos) {
         if (tiedSinceNanos == NONE || now - tiedSinceNanos > 3 * intervalNanos) {
             tiedSinceNanos = now;
@@ -687,13 +691,13 @@ public final class VirtualRouter {
     }
 
     /**
-     * Leaves the role to a better MASTER, with one last advertisement unless the settings say otherwise. After a network
-     * split, the better MASTER may never have heard this router. The last advertisement makes it announce its addresses again,
-     * which corrects the neighbors' caches.
+     * Yields to another MASTER, by default after one final advertisement. When a network partition ends, the other
+     * MASTER may not have heard this router yet. The final advertisement makes it announce the VIPs again, which
+     * corrects the neighbors' caches.
      */
     private void stepDown(long now, long intervalNanos, TransitionReason reason) {
-        // If no advertisement got out so far, this could be the first that arrives, and the other MASTER would give
-        // way.
+        // If sending has failed so far, this could be the first advertisement to arrive. The other MASTER might then
+        // yield too, which would leave no MASTER at all.
         if (settings.higherPrioritySendAdvertisement() && reason != TransitionReason.NOT_HEARD) {
             sendAdvertisement(now);
         }
@@ -720,7 +724,7 @@ public final class VirtualRouter {
         deadlineNanos = now + settings.advertisementIntervalNanos();
     }
 
-    /** A BACKUP that is ready has no deadline to move. */
+    /** Moves the deadline, if there is one. A BACKUP that is ready has none. */
     private void moveDeadline(long nanos) {
         if (deadlineNanos != NONE) {
             deadlineNanos += nanos;
@@ -744,7 +748,10 @@ public final class VirtualRouter {
         return TimerMath.skewNanos(settings.version(), effectivePriority(), activeIntervalNanos);
     }
 
-    /** What {@link #setInDoubt} adds to Skew_Time. Routers in doubt keep their order, or all would take over at once. */
+    /**
+     * Returns the time that {@link #setInDoubt} adds to Skew_Time. It still depends on the priority, because several
+     * routers in doubt would otherwise take over at the same moment.
+     */
     private long inDoubtDelayNanos() {
         if (!inDoubt) {
             return 0;
@@ -754,7 +761,7 @@ public final class VirtualRouter {
         return lowestSkew - skewNanos() + TimerMath.skewNanos(VrrpVersion.V3, settings.priority(), spread);
     }
 
-    /** The only place that changes the state. It emits the actions for leaving and entering. */
+    /** Changes the state, and emits the actions for leaving the old state and entering the new one. */
     private void transition(long now, VrrpState to, TransitionReason reason) {
         VrrpState from = state;
         boolean resigns = to != VrrpState.BACKUP || reason == TransitionReason.SYNC_GROUP;

@@ -1,35 +1,31 @@
 package dev.holdfast.vrrp.fsm;
 
-/** What a virtual router wants done on its host. Actions of one event are carried out in their order. */
+/**
+ * An action that a {@link VirtualRouter} requests from its host. The actions of an event must be performed in order.
+ */
 public sealed interface VrrpAction {
     /**
-     * Send one advertisement now.
+     * Sends an advertisement.
      *
-     * @param priority the priority in it; 0 resigns
+     * @param priority the priority to advertise, or 0 to resign
      */
     record SendAdvertisement(int priority) implements VrrpAction {}
 
     /**
-     * The addresses belong on this host, from now until {@link ReleaseAddresses}. They may be here already if this
-     * router keeps the role, or takes it back, during a handover.
+     * Adds the VIPs to this host, and keeps them there until {@link ReleaseAddresses}. They are already present if the
+     * router remains or becomes MASTER again during a handover.
      */
     record AcquireAddresses() implements VrrpAction {}
 
-    /** Remove the addresses from this host. After a handover it comes later than the change of state. */
+    /** Removes the VIPs from this host. In a handover, this happens some time after the state change. */
     record ReleaseAddresses() implements VrrpAction {}
 
     /**
-     * Tell the neighbors who holds the addresses now (gratuitous ARP, unsolicited neighbor advertisement). Also
-     * follows each advertisement of a rival, so a rival that can't hear us triggers it once per interval.
+     * Announces the VIPs by gratuitous ARP or unsolicited neighbor advertisements. A MASTER also requests this after
+     * each advertisement from a competing MASTER, so it can recur once per interval.
      */
     record Announce() implements VrrpAction {}
 
-    /**
-     * The state changed; comes before the actions that the new state asks for.
-     *
-     * @param from the state left
-     * @param to the state entered
-     * @param reason why
-     */
+    /** Reports a state change. It precedes the actions of the new state. */
     record StateChanged(VrrpState from, VrrpState to, TransitionReason reason) implements VrrpAction {}
 }

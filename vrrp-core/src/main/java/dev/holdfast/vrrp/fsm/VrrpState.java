@@ -1,14 +1,14 @@
 package dev.holdfast.vrrp.fsm;
 
-/** The states of a virtual router (RFC 9568 section 6.4), and FAULT for one that must not take part. */
+/** The states of a virtual router: those of RFC 9568 section 6.4, and keepalived's FAULT. */
 public enum VrrpState {
-    /** Configured, not running yet, or stopped. */
+    /** The router has not started yet, or has stopped. */
     INIT(0),
-    /** Listens, and takes over when the MASTER falls silent. */
+    /** The router listens for advertisements, and takes over when they stop. */
     BACKUP(1),
-    /** Holds the addresses and sends advertisements. */
+    /** The router owns the VIPs and sends advertisements. */
     MASTER(2),
-    /** A tracker or the link has failed. The router holds no addresses and does not take over. */
+    /** A tracker or the interface has failed. The router has no VIPs, and does not take over. */
     FAULT(3);
 
     private final int code;
@@ -17,7 +17,7 @@ public enum VrrpState {
         this.code = code;
     }
 
-    /** The number in the metric {@code holdfast_vrrp_state}. */
+    /** Returns the state's value in the metric {@code holdfast_vrrp_state}. */
     public int code() {
         return code;
     }

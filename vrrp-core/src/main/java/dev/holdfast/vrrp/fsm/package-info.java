@@ -1,6 +1,4 @@
-/**
- * The state machine of one virtual router (RFC 9568 section 6): events and the time go in, actions come out.
- */
+/** The state machine of a virtual router (RFC 9568 section 6), which turns events into actions without any I/O. */
 @NullMarked
 package dev.holdfast.vrrp.fsm;
 

@@ -5,7 +5,8 @@ import java.net.UnknownHostException;
 import java.nio.ByteBuffer;
 
 /**
- * An IPv4 or IPv6 address as two longs: cheap to compare and to copy, and it never asks a name server.
+ * An IPv4 or IPv6 address. Unlike {@link InetAddress}, it is cheap to compare and never causes a DNS lookup. Code that
+ * runs for every packet passes the two halves instead, so that a packet flood allocates no memory.
  *
  * @param family the address family
  * @param high the upper 64 bits of an IPv6 address; 0 for IPv4
@@ -14,7 +15,7 @@ import java.nio.ByteBuffer;
 public record IpAddress(IpFamily family, long high, long low) implements Comparable<IpAddress> {
     private static final int IPV6_GROUPS = 8;
 
-    /** The address with these bytes in network order; 4 of them for IPv4, 16 for IPv6. */
+    /** Creates an address from 4 (IPv4) or 16 (IPv6) bytes in network byte order. */
     public static IpAddress of(byte[] bytes) {
         ByteBuffer buffer = ByteBuffer.wrap(bytes);
         return switch (bytes.length) {
@@ -25,9 +26,9 @@ public record IpAddress(IpFamily family, long high, long low) implements Compara
     }
 
     /**
-     * Reads a literal such as {@code 10.0.0.70} or {@code fe80::1}; never looks up a name.
+     * Parses a literal address such as {@code 10.0.0.70} or {@code fe80::1}.
      *
-     * @throws IllegalArgumentException if the text is not a literal address of four dotted numbers or of IPv6
+     * @throws IllegalArgumentException if the text is neither a dotted-quad IPv4 address nor an IPv6 address
      */
     public static IpAddress parse(String text) {
         boolean looksNumeric =
@@ -36,16 +37,13 @@ public record IpAddress(IpFamily family, long high, long low) implements Compara
             try {
                 return of(InetAddress.ofLiteral(text).getAddress());
             } catch (IllegalArgumentException e) {
-                // Falls through to the one message that every wrong literal gets.
+                // Fall through, so that all invalid input gets the same message.
             }
         }
         throw new IllegalArgumentException("\"" + text + "\" is not an IPv4 or IPv6 address");
     }
 
-    /**
-     * Written by hand: the generated method uses method handles, which are slow because the agent runs without the C2
-     * compiler.
-     */
+    /** Replaces the generated method, whose method handles are slow without the C2 compiler that the agent disables. */
     @Override
     public boolean equals(Object other) {
         return other instanceof IpAddress(IpFamily otherFamily, long otherHigh, long otherLow)
@@ -59,7 +57,7 @@ public record IpAddress(IpFamily family, long high, long low) implements Compara
         return 31 * Long.hashCode(high) + Long.hashCode(low);
     }
 
-    /** Orders by family, then as unsigned numbers: this breaks a tie between equal priorities (RFC 9568 section 6.4.3). */
+    /** Compares by family, and then as unsigned numbers, which is how RFC 9568 section 6.4.3 breaks a priority tie. */
     @Override
     public int compareTo(IpAddress other) {
         int byFamily = family.compareTo(other.family);
@@ -70,7 +68,7 @@ public record IpAddress(IpFamily family, long high, long low) implements Compara
         return byHigh != 0 ? byHigh : Long.compareUnsigned(low, other.low);
     }
 
-    /** The address in network order, 4 or 16 bytes. */
+    /** Returns the address as 4 or 16 bytes in network byte order. */
     public byte[] toBytes() {
         ByteBuffer buffer = ByteBuffer.allocate(family.addressBytes());
         writeTo(buffer);
@@ -98,7 +96,7 @@ public record IpAddress(IpFamily family, long high, long low) implements Compara
         return isMulticast(family, high, low);
     }
 
-    /** Whether an address, given as numbers, is a multicast group. */
+    /** Returns whether the address with the given halves is a multicast group. */
     public static boolean isMulticast(IpFamily family, long high, long low) {
         return switch (family) {
             case IPV4 -> low >>> 28 == 0xE;
@@ -115,7 +113,7 @@ public record IpAddress(IpFamily family, long high, long low) implements Compara
         }
     }
 
-    /** The canonical form: no leading zeros, the longest run of zero groups as "::" (RFC 5952 section 4). */
+    /** Formats an IPv6 address canonically, with "::" for the longest run of zero groups (RFC 5952 section 4). */
     private String ipv6Text() {
         int runFrom = 0;
         int runLength = 1;

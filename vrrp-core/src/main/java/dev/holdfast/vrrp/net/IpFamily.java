@@ -1,6 +1,6 @@
 package dev.holdfast.vrrp.net;
 
-/** The two families of the Internet Protocol that VRRP runs on. */
+/** An IP address family. */
 public enum IpFamily {
     IPV4(4),
     IPV6(16);
@@ -11,7 +11,7 @@ public enum IpFamily {
         this.addressBytes = addressBytes;
     }
 
-    /** Length of one address on the wire, in bytes. */
+    /** Returns the length of an address, in bytes. */
     public int addressBytes() {
         return addressBytes;
     }

@@ -1,9 +1,9 @@
 package dev.holdfast.vrrp.net;
 
 /**
- * A network: an address and a prefix length. All host bits are 0.
+ * An IP network, given as an address and a prefix length.
  *
- * @param address its first address
+ * @param address the network address, whose host bits must be 0
  * @param length 0..32, or 0..128 for IPv6
  */
 public record IpPrefix(IpAddress address, int length) {

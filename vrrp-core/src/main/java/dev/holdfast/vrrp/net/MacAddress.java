@@ -3,16 +3,16 @@ package dev.holdfast.vrrp.net;
 import java.nio.ByteBuffer;
 import java.util.HexFormat;
 
-/** 48-bit hardware addresses in the lower bits of a long. */
+/** Converts MAC addresses, which are represented by the lower 48 bits of a {@code long}. */
 public final class MacAddress {
-    /** In bytes. */
+    /** The length of a MAC address, in bytes. */
     public static final int LENGTH = 6;
 
     private static final HexFormat COLONS = HexFormat.ofDelimiter(":");
 
     private MacAddress() {}
 
-    /** Converts 6 bytes; any other length is an {@link IllegalArgumentException}. */
+    /** Converts 6 bytes, and throws {@link IllegalArgumentException} for any other length. */
     public static long toLong(byte[] mac) {
         if (mac.length != LENGTH) {
             throw new IllegalArgumentException("a MAC address has 6 bytes, not " + mac.length);
@@ -34,14 +34,14 @@ public final class MacAddress {
         return (in.getShort(offset) & 0xFFFFL) << 32 | (in.getInt(offset + 2) & 0xFFFF_FFFFL);
     }
 
-    /** The 6 bytes in network order. */
+    /** Returns the address as 6 bytes in network byte order. */
     public static byte[] toBytes(long mac) {
         ByteBuffer bytes = ByteBuffer.allocate(LENGTH);
         put(bytes, mac);
         return bytes.array();
     }
 
-    /** Formats it in lower case, with colons. */
+    /** Formats the address in lowercase, for example {@code 02:00:0a:4d:00:0d}. */
     public static String toText(long mac) {
         return COLONS.formatHex(toBytes(mac));
     }

@@ -1,4 +1,4 @@
-/** Addresses as values: IP addresses, their prefixes, and MAC addresses. */
+/** Value types for IP addresses, IP prefixes and MAC addresses. */
 @NullMarked
 package dev.holdfast.vrrp.net;
 

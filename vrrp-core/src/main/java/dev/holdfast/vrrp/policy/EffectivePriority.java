@@ -6,16 +6,17 @@ import java.util.List;
 /**
  * The combined result of an instance's trackers.
  *
- * @param priority 1..255, what its advertisements carry
- * @param faults what keeps it in FAULT, as text, such as a tracker's name; empty if there is no fault
- * @param inDoubt whether the host may be unable to serve, for example until all trackers have a first result. It then does not preempt
+ * @param priority the priority to advertise, 1..255
+ * @param faults the reasons that keep the instance in FAULT, such as the names of failed trackers
+ * @param inDoubt whether the host may be unable to serve clients, for example because a tracker has no result yet. The
+ *     instance does not preempt while this is set
  */
 public record EffectivePriority(int priority, List<String> faults, boolean inDoubt) {
     private static final int OWNER = 255;
     private static final int LOWEST = 1;
     private static final int HIGHEST_NON_OWNER = 254;
 
-    /** All trackers have a result. */
+    /** Creates a result that is not in doubt. */
     public EffectivePriority(int priority, List<String> faults) {
         this(priority, faults, false);
     }
@@ -29,8 +30,8 @@ public record EffectivePriority(int priority, List<String> faults, boolean inDou
     }
 
     /**
-     * Adds up the weights, as keepalived does: the sum is clamped to 1..254, because 0 means resignation and 255 the
-     * owner. The owner's 255 never changes, but a failed tracker without a weight is still a fault.
+     * Adds the trackers' weights to the priority, as keepalived does. The sum is clamped to 1..254, because 0 means
+     * resignation and 255 marks the address owner. Weights do not affect the address owner, but faults do.
      *
      * @param base the configured priority, 1..255
      * @param trackers all trackers of the instance
@@ -48,13 +49,13 @@ public record EffectivePriority(int priority, List<String> faults, boolean inDou
     }
 
     /**
-     * The current result of one tracker (a script, an interface, a file) for an instance.
+     * The current state of one of an instance's trackers, such as a script or an interface.
      *
-     * @param name shown as the reason of a fault
-     * @param weight -254..254; 0: a failure is a fault
-     * @param reverse as in keepalived: a fault when up instead of when down; a weight applies in the same case, with the
-     *     opposite sign
-     * @param up whether the tracked thing is healthy
+     * @param name the name to report if the tracker causes a fault
+     * @param weight -254..254, where 0 means that a failure causes a fault
+     * @param reverse keepalived's {@code reverse} option, which causes a fault on success instead of on failure, or
+     *     negates the weight's contribution
+     * @param up whether the check succeeds
      */
     public record TrackerState(String name, int weight, boolean reverse, boolean up) {
         /** The largest weight in either direction. */
@@ -72,7 +73,10 @@ public record EffectivePriority(int priority, List<String> faults, boolean inDou
             return weight == 0 && up == reverse;
         }
 
-        /** What it adds to the priority now, negative or positive: a positive weight counts while up, a negative while down. */
+        /**
+         * Returns what the tracker adds to the priority. A positive weight applies while the tracker is up, and a
+         * negative one while it is down.
+         */
         public int contribution() {
             int applied = up == (weight > 0) ? weight : 0;
             return reverse ? -applied : applied;

@@ -5,10 +5,10 @@ import java.util.Optional;
 import java.util.function.IntPredicate;
 
 /**
- * The priorities that an instance can have, from all trackers failed to all trackers healthy.
+ * The range of priorities that an instance's trackers can produce.
  *
  * @param base the configured priority, 1..255
- * @param weights of its trackers, each -254..254
+ * @param weights the trackers' weights, each -254..254
  */
 public record PriorityRange(int base, List<Integer> weights) {
     /** {@return the priority while all trackers are healthy} */
@@ -17,10 +17,10 @@ public record PriorityRange(int base, List<Integer> weights) {
     }
 
     /**
-     * Checks whether this host's weights can move the address to another host.
+     * Checks whether failing trackers on this host can cause a failover to the other host.
      *
      * @param preempts whether the other host takes over from a MASTER with a lower priority
-     * @return why they can't; empty if they can, or if there are no weights
+     * @return an explanation if they cannot, or empty if they can or if no tracker has a weight
      */
     public Optional<String> neverFallsBelow(String host, PriorityRange other, String otherHost, boolean preempts) {
         int lowest = priorityWith(weight -> weight < 0);
@@ -34,7 +34,7 @@ public record PriorityRange(int base, List<Integer> weights) {
                         : "a weight only changes the priority, and " + otherHost + " does not preempt");
     }
 
-    /** The owner's priority never changes. */
+    /** Returns the priority with the selected weights applied. Weights do not affect the address owner. */
     private int priorityWith(IntPredicate weightFilter) {
         return base == 255
                 ? base

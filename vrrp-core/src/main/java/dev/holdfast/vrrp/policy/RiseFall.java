@@ -1,12 +1,12 @@
 package dev.holdfast.vrrp.policy;
 
 /**
- * Turns single results of a check into a state that does not flap: a set number of successes in a row make it UP, a set
- * number of failures in a row DOWN. The very first result counts at once, as in keepalived, so that a start does not
- * wait for {@code rise} intervals. Not thread-safe.
+ * Debounces the results of a health check, like keepalived's {@code rise} and {@code fall}: the state only changes
+ * after a number of consecutive successes or failures. The first result takes effect immediately, so that startup does
+ * not wait for {@code rise} intervals. This class is not thread-safe.
  */
 public final class RiseFall {
-    /** What the results so far mean. */
+    /** The debounced state of the check. */
     public enum State {
         /** No result yet. */
         UNKNOWN,
@@ -19,13 +19,13 @@ public final class RiseFall {
     private final int rise;
     private final int fall;
     private State state = State.UNKNOWN;
-    /** Results in a row that contradict the state. */
+    /** The number of consecutive results that contradict the current state. */
     private int oppositeResults;
 
     /**
-     * @param rise successes in a row that end DOWN, at least 1
-     * @param fall failures in a row that end UP, at least 1
-     * @throws IllegalArgumentException if one is less than 1
+     * @param rise the number of consecutive successes that change the state to UP
+     * @param fall the number of consecutive failures that change the state to DOWN
+     * @throws IllegalArgumentException if either is less than 1
      */
     public RiseFall(int rise, int fall) {
         if (rise < 1 || fall < 1) {
@@ -35,15 +35,14 @@ public final class RiseFall {
         this.fall = fall;
     }
 
-    /** The state after all results so far. */
     public State state() {
         return state;
     }
 
     /**
-     * Records one result.
+     * Records the result of one check.
      *
-     * @param success whether the check succeeded; a time-out is a failure
+     * @param success whether the check succeeded. A timeout counts as a failure
      * @return whether the state changed
      */
     public boolean record(boolean success) {

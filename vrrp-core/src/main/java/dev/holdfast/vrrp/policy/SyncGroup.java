@@ -6,23 +6,21 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Virtual routers that move together, like keepalived's {@code vrrp_sync_group}. A typical group is the inner and the
- * outer address of a gateway.
+ * Virtual routers that fail over together, like keepalived's {@code vrrp_sync_group}. A typical group consists of a
+ * gateway's internal and external VIP.
  *
- * <p>A fault of one member puts all in FAULT. When the last fault clears, all listen first. When one member leaves
- * MASTER, the others resign.
+ * <p>A fault in one member puts all members into FAULT, and they restart as BACKUP when the last fault clears. When one
+ * member leaves MASTER, for example in a handover, the others resign too.
  *
- * <p>The group becomes MASTER only when no member hears a MASTER that it obeys. So the addresses stay together, and two
- * hosts with different broken links don't take the role from each other in turns. The drawback: if a MASTER is lost on
- * only one link and its group does not notice, nobody takes over there.
+ * <p>The group only becomes MASTER when every member is ready to. This keeps the VIPs together, and prevents two hosts
+ * with different broken links from taking over from each other in turn. The drawback is that if the MASTER becomes
+ * unreachable on only one link, and does not notice it, there is no failover.
  *
- * <p>Members hand over together. If one finds a successor, all leave MASTER. A new instance that joins a MASTER group
- * in a reload listens first and does not affect the others.
+ * <p>All members on a host should have the same priority. If each host has the higher priority in a different member,
+ * the current MASTER remains. An instance that a reload adds to a MASTER group starts as BACKUP, without affecting the
+ * other members.
  *
- * <p>Give all members on a host the same priority. If each host wins in a different member, the current MASTER keeps
- * the role.
- *
- * <p>Not thread-safe. Call {@link #settle} after each event of a member.
+ * <p>This class is not thread-safe. Call {@link #settle} after each event of a member.
  */
 public final class SyncGroup {
     private final String name;
@@ -30,12 +28,13 @@ public final class SyncGroup {
     private final boolean[] wasMaster;
 
     /**
-     * Joins the routers, which stay in the state they are in.
+     * Forms a group, without changing the state of its members.
      *
-     * @param name for logs and hooks
-     * @param members at least one, each only in this group; in the same order on all hosts, because the address of the
-     *     first member breaks a tie between equal priorities
-     * @param hasNewBackup whether a BACKUP member is new to the group; then the MASTER members resign, so that one host gets all
+     * @param name the name that appears in the log and is passed to hooks
+     * @param members one or more routers that belong to no other group. Their order must be the same on all hosts,
+     *     because the first member's address breaks ties between equal priorities
+     * @param hasNewBackup whether a running BACKUP has just been added to the group. The MASTER members then resign, so
+     *     that a new election puts all VIPs on one host
      */
     public SyncGroup(String name, List<VirtualRouter> members, boolean hasNewBackup) {
         if (members.isEmpty()) {
@@ -49,19 +48,18 @@ public final class SyncGroup {
         }
         rememberMasters();
         if (hasNewBackup && isAny(VrrpState.MASTER) && isAny(VrrpState.BACKUP)) {
-            // The first settle gives up the role.
+            // This makes the first settle() act as if the BACKUP had just left MASTER.
             Arrays.fill(wasMaster, true);
         }
     }
 
-    /** The configured name. */
     public String name() {
         return name;
     }
 
     /**
-     * The state of the group, as hooks see it: the first of FAULT, MASTER, BACKUP and INIT that a member is in. So a
-     * new BACKUP member does not change the state of a MASTER group. Does not allocate.
+     * Returns the group's state for hooks: the first of FAULT, MASTER, BACKUP and INIT that any member is in. A new
+     * BACKUP member therefore does not change the state of a MASTER group.
      */
     public VrrpState state() {
         if (isAny(VrrpState.FAULT)) {
@@ -73,10 +71,7 @@ public final class SyncGroup {
         return isAny(VrrpState.BACKUP) ? VrrpState.BACKUP : VrrpState.INIT;
     }
 
-    /**
-     * Brings the members into a consistent state. Call it after each event of a member, with the same time, before the
-     * next event. Does not allocate.
-     */
+    /** Brings the members into a consistent state. Call this after each event of a member, with that event's time. */
     public void settle(long now) {
         boolean faulty = false;
         boolean leftMaster = false;

@@ -1,6 +1,4 @@
-/**
- * Pure rules around the protocol: how trackers become a priority or a fault, and how virtual routers move together.
- */
+/** Pure logic that surrounds the protocol: how trackers affect a router's priority, and how sync groups fail over. */
 @NullMarked
 package dev.holdfast.vrrp.policy;
 

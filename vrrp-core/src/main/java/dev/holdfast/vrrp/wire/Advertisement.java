@@ -5,13 +5,13 @@ import dev.holdfast.vrrp.net.IpFamily;
 import java.util.List;
 
 /**
- * One VRRP ADVERTISEMENT (RFC 9568 section 5, RFC 3768 section 5). Every instance is valid and can be encoded.
+ * A VRRP advertisement (RFC 9568 section 5, RFC 3768 section 5). The constructor ensures that it can be encoded.
  *
- * @param version the protocol's version; 2 carries IPv4 only
+ * @param version the protocol version. Version 2 only supports IPv4
  * @param virtualRouterId 1..255
- * @param priority 0..255; 0 says that the MASTER resigns, 255 that it owns the addresses
+ * @param priority 0..255, where 0 means that the MASTER resigns, and 255 marks the address owner
  * @param intervalNanos version 2: whole seconds, 1..255; version 3: whole centiseconds, 1..4095
- * @param addresses the virtual addresses, at most 255, all of one family; version 3 needs at least one
+ * @param addresses up to 255 VIPs of one family. Version 3 requires at least one
  * @param authentication version 2 only; {@link Authentication.None} for version 3
  */
 public record Advertisement(
@@ -24,7 +24,7 @@ public record Advertisement(
     /** The IP protocol number of VRRP. */
     public static final int IP_PROTOCOL = 112;
 
-    /** The IPv4 TTL and IPv6 hop limit of every advertisement: a forwarded packet has less (RFC 5082). */
+    /** The TTL or hop limit of every advertisement. A lower one shows that the packet was routed (RFC 5082). */
     public static final int HOP_LIMIT = 255;
 
     /** 224.0.0.18, the group of all VRRP routers over IPv4. */
@@ -33,7 +33,7 @@ public record Advertisement(
     /** ff02::12, the group of all VRRP routers over IPv6. */
     public static final IpAddress GROUP_IPV6 = IpAddress.parse("ff02::12");
 
-    /** The most addresses that the count field can hold. */
+    /** The maximum number of addresses, which is limited by the count field. */
     public static final int MAX_ADDRESSES = 255;
 
     /** @throws IllegalArgumentException if a value is outside the ranges above; the message says which are accepted */
@@ -41,7 +41,7 @@ public record Advertisement(
         addresses = List.copyOf(addresses);
         require(
                 virtualRouterId >= 1 && virtualRouterId <= 255,
-                "virtual router id must be 1..255, not ",
+                "virtual router ID must be 1..255, not ",
                 virtualRouterId);
         require(priority >= 0 && priority <= 255, "priority must be 0..255, not ", priority);
         require(
@@ -64,7 +64,7 @@ public record Advertisement(
                         addresses);
                 require(
                         authentication instanceof Authentication.None,
-                        "version 3 has no authentication of its own, so not ",
+                        "version 3 does not support the authentication type ",
                         authentication);
             }
         }

@@ -8,11 +8,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks and reads one advertisement after another in place, without allocating. The formats are described in {@link
- * AdvertisementWriter}.
+ * Validates and parses advertisements in place, without allocating memory. {@link AdvertisementWriter} documents the
+ * formats.
  *
- * <p>The getters describe the last {@link #read} that returned null. Addresses and authentication are looked up in the
- * buffer itself, so they are valid only until the buffer is filled again. Not thread-safe.
+ * <p>The getters describe the message of the last successful {@link #read}. Addresses and authentication data are read
+ * from the caller's buffer, so they are only valid until that buffer is reused. This class is not thread-safe.
  */
 public final class AdvertisementReader {
     private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
@@ -30,9 +30,9 @@ public final class AdvertisementReader {
     private boolean hasTrailer;
 
     /**
-     * The virtual router id of a message that is not checked yet, to find the instance whose counters a refusal belongs to.
+     * Returns the virtual router ID of an unvalidated message, so that it can be dispatched to its instance.
      *
-     * @param message position to limit: the VRRP message
+     * @param message the VRRP message, between the buffer's position and its limit
      * @return 0..255, or -1 if the message is too short to be an advertisement
      */
     public static int peekVirtualRouterId(ByteBuffer message) {
@@ -42,22 +42,22 @@ public final class AdvertisementReader {
     }
 
     /**
-     * Checks one message (RFC 9568 section 7.1), and keeps it if it is well-formed. Over IPv4 a version 3 checksum is
-     * accepted with and without the pseudo-header, because stacks differ, and also with the multicast group in place of
-     * a unicast destination, as keepalived sent it up to 1.3.6. What depends on an instance's configuration
-     * (authentication, interval, addresses, peers) is checked afterwards.
+     * Validates a message as specified in RFC 9568 section 7.1, and makes it the current one if it is well-formed. The
+     * caller must perform the checks that depend on an instance's configuration, such as authentication.
      *
-     * @param message position to limit: the VRRP message without the IP header; any kind of buffer, any byte order;
-     *     neither its position nor its contents change
-     * @param family the family of the IP packet
-     * @param srcHigh the packet's source, as in {@link IpAddress#high()}
-     * @param srcLow as in {@link IpAddress#low()}
-     * @param dstHigh the packet's destination, likewise
-     * @param dstLow likewise
-     * @param trailerAllowed whether 28 extra bytes count as an HMAC trailer instead of a wrong length. The caller must check it with
-     *     {@link HmacAuthentication#verify}
-     * @return null if well-formed, else TRUNCATED, UNKNOWN_VRID (0, which no router can have), VERSION, TYPE, LENGTH,
-     *     CHECKSUM or ZERO_INTERVAL
+     * <p>Implementations disagree about the version 3 checksum over IPv4, so it is accepted with or without the
+     * pseudo-header. For unicast, the pseudo-header may also contain the multicast group, as in keepalived up to 1.3.6.
+     *
+     * @param message the VRRP message without the IP header, between the buffer's position and its limit. The buffer
+     *     may have any byte order, and is not modified
+     * @param srcHigh the {@linkplain IpAddress#high() upper half} of the source address
+     * @param srcLow the lower half of the source address
+     * @param dstHigh the upper half of the destination address
+     * @param dstLow the lower half of the destination address
+     * @param trailerAllowed whether 28 extra bytes are an HMAC trailer rather than a length error. The caller must then
+     *     call {@link HmacAuthentication#verify}
+     * @return null if the message is well-formed, and otherwise TRUNCATED, UNKNOWN_VRID (for the invalid ID 0),
+     *     VERSION, TYPE, LENGTH, CHECKSUM or ZERO_INTERVAL
      */
     public @Nullable RejectReason read(
             ByteBuffer message,
@@ -165,32 +165,31 @@ public final class AdvertisementReader {
                 == 0xFFFF;
     }
 
-    /** The protocol version. */
     public VrrpVersion version() {
         return version;
     }
 
-    /** 1..255. */
+    /** Returns the virtual router ID, 1..255. */
     public int virtualRouterId() {
         return virtualRouterId;
     }
 
-    /** 0..255; 0 says that the MASTER resigns. */
+    /** Returns the priority, 0..255, where 0 means that the MASTER resigns. */
     public int priority() {
         return priority;
     }
 
-    /** The advertisement interval it carries, never 0: whole seconds in version 2, whole centiseconds in version 3. */
+    /** Returns the sender's advertisement interval, which is never 0. */
     public long intervalNanos() {
         return intervalNanos;
     }
 
-    /** How many addresses it carries, 0..255. */
+    /** Returns the number of advertised addresses, 0..255. */
     public int addressCount() {
         return addressCount;
     }
 
-    /** The authentication type in the message: 0 none, 1 PASS, others are obsolete; 0 in version 3. */
+    /** Returns the authentication type: 1 for a password, and 0 for none or in version 3. Other types are obsolete. */
     public int authenticationType() {
         return authenticationType;
     }
@@ -200,31 +199,27 @@ public final class AdvertisementReader {
         return hasTrailer;
     }
 
-    /** The buffer that was read last. */
+    /** Returns the buffer that contains the current message. */
     ByteBuffer message() {
         return message;
     }
 
-    /** Where the message starts in it. */
+    /** Returns the offset of the message in its buffer. */
     int start() {
         return start;
     }
 
-    /** Where the message ends in it, and the trailer starts if there is one. */
+    /** Returns the offset of the end of the message, which is where a trailer would begin. */
     int trailerAt() {
         return trailerAt;
     }
 
-    /**
-     * One of the addresses, as an object.
-     *
-     * @param index 0 up to below {@link #addressCount()}
-     */
+    /** Returns the advertised address at an index, which must be less than {@link #addressCount()}. */
     public IpAddress address(int index) {
         return new IpAddress(family, addressHigh(index), addressLow(index));
     }
 
-    /** Whether it carries this address. */
+    /** Returns whether the message lists the address. */
     public boolean hasAddress(IpAddress address) {
         if (address.family() != family) {
             return false;
@@ -237,7 +232,7 @@ public final class AdvertisementReader {
         return false;
     }
 
-    /** Whether it carries these addresses and no others, in any order. */
+    /** Returns whether the message lists exactly these addresses, in any order. */
     public boolean hasExactly(List<IpAddress> addresses) {
         if (addresses.size() != addressCount) {
             return false;
@@ -251,9 +246,10 @@ public final class AdvertisementReader {
     }
 
     /**
-     * Whether it comes from a different virtual router with the same id. Obeying it would leave our addresses without a
-     * holder. False if the lists share one address, because they are changed host by host and some routers truncate
-     * them. Also false if either list is empty.
+     * Returns whether the message comes from an unrelated virtual router that uses the same ID. Deferring to such a
+     * router would leave our VIPs without a MASTER. One shared address is enough to count as the same virtual router,
+     * because address lists are changed one host at a time, and some routers truncate them. An empty list matches any
+     * other.
      */
     public boolean isForeignRouter(List<IpAddress> addresses) {
         for (int i = 0; i < addresses.size(); i++) {
@@ -265,10 +261,10 @@ public final class AdvertisementReader {
     }
 
     /**
-     * Whether a version 2 message has the expected authentication (RFC 2338 section 7.1). Version 3 has no
-     * authentication, so it always passes.
+     * Checks the authentication of a version 2 message (RFC 2338 section 7.1). Version 3 has no authentication, so it
+     * always passes.
      *
-     * @return null if it does, else AUTH_TYPE or AUTH_DATA
+     * @return null if the authentication matches, and otherwise AUTH_TYPE or AUTH_DATA
      */
     public @Nullable RejectReason authenticate(Authentication expected) {
         if (version == VrrpVersion.V3) {
@@ -284,7 +280,7 @@ public final class AdvertisementReader {
         };
     }
 
-    /** The message as a value, for logs and tests; an obsolete authentication type counts as none. */
+    /** Copies the message into a record, for logs and tests. An obsolete authentication type becomes "none". */
     public Advertisement toAdvertisement() {
         List<IpAddress> addresses = new ArrayList<>(addressCount);
         for (int i = 0; i < addressCount; i++) {

@@ -52,7 +52,7 @@ public final class AdvertisementWriter {
 
     private AdvertisementWriter() {}
 
-    /** How many bytes {@link #encode} writes for this advertisement. */
+    /** Returns the number of bytes that {@link #encode} writes for the advertisement. */
     public static int length(Advertisement advertisement) {
         int addressBytes = advertisement.addresses().stream()
                 .mapToInt(a -> a.family().addressBytes())
@@ -65,25 +65,24 @@ public final class AdvertisementWriter {
     }
 
     /**
-     * Writes the VRRP message, without an IP header, from the buffer's position on, and moves the position past it.
+     * Writes the VRRP message, without an IP header, at the buffer's position, and advances the position.
      *
-     * @param advertisement what to encode
-     * @param source the IP source address, for the checksum of version 3
-     * @param destination the IP destination address, a group or a unicast peer, for the checksum of version 3
-     * @param out has at least {@link #length} bytes remaining; its byte order does not matter
-     * @return the length in bytes
-     * @throws IllegalArgumentException if source, destination and addresses are not of one family
-     * @throws java.nio.BufferOverflowException if the buffer is too small; it is unchanged then
+     * @param source the IP source address, which is part of the version 3 checksum
+     * @param destination the multicast group or unicast peer, which is part of the version 3 checksum
+     * @param out a buffer of any byte order, with at least {@link #length} bytes remaining
+     * @return the number of bytes written
+     * @throws IllegalArgumentException if the source, the destination and the VIPs are not of the same family
+     * @throws java.nio.BufferOverflowException if the buffer is too small, in which case its position is unchanged
      */
     public static int encode(Advertisement advertisement, IpAddress source, IpAddress destination, ByteBuffer out) {
         return encode(advertisement, source, destination, true, out);
     }
 
     /**
-     * Writes the VRRP message, with a choice of checksum.
+     * Writes the VRRP message, optionally with the alternative checksum.
      *
-     * @param pseudoHeader false: the checksum of version 3 over IPv4 covers only the message, as some routers expect
-     *     (RFC 9568 section 5.2.8)
+     * @param pseudoHeader whether the version 3 checksum over IPv4 includes the pseudo-header. Some routers expect it
+     *     not to (RFC 9568 section 5.2.8)
      */
     public static int encode(
             Advertisement advertisement,
@@ -137,11 +136,10 @@ public final class AdvertisementWriter {
     }
 
     /**
-     * Writes the checksum of a message that has just got an HMAC trailer. Over IPv6, where routers let the kernel
-     * compute it, it covers the trailer; over IPv4 it covers only the message, as {@link #encode} has written. Does not
-     * allocate.
+     * Updates the checksum after an HMAC trailer was appended. Over IPv6 the checksum includes the trailer, because
+     * other implementations let the kernel compute it. Over IPv4 it does not, so nothing changes.
      *
-     * @param signed from position to limit: the VRRP message and its trailer
+     * @param signed the VRRP message and its trailer, between the buffer's position and its limit
      */
     public static void updateChecksumForTrailer(ByteBuffer signed, IpAddress source, IpAddress destination) {
         if (source.family() == IpFamily.IPV4) {

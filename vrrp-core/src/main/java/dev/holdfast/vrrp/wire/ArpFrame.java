@@ -7,7 +7,7 @@ import java.nio.ByteBuffer;
 import java.util.Optional;
 
 /**
- * Whole Ethernet frames with ARP for IPv4 inside (RFC 826), 42 bytes; the driver pads them.
+ * Builds and parses Ethernet frames that contain ARP for IPv4 (RFC 826). A frame has 42 bytes, which the driver pads.
  * <pre>
  *   destination MAC (6) | source MAC (6) | EtherType 0x0806 (2)
  *   hardware 1 (2) | protocol 0x0800 (2) | 6 (1) | 4 (1) | opcode (2)
@@ -26,14 +26,14 @@ public final class ArpFrame {
 
     private static final long BROADCAST = 0xFFFF_FFFF_FFFFL;
     private static final int ETHER_TYPE = 0x0806;
-    /** Hardware Ethernet, protocol IPv4, address lengths 6 and 4: the only ARP there is on these links. */
+    /** The fixed fields: hardware type Ethernet, protocol type IPv4, and their address lengths of 6 and 4 bytes. */
     private static final long ETHERNET_IPV4 = 0x0001_0800_0604L;
 
     private ArpFrame() {}
 
     /**
-     * Tells all neighbors that the address is at this MAC, as a request that nobody needs to answer (RFC 5227 section 3,
-     * "ARP Announcement"). The target MAC is broadcast, as keepalived sends it; receivers ignore it.
+     * Builds a gratuitous ARP request (an "ARP Announcement" in RFC 5227 section 3). Receivers ignore its target MAC
+     * address, which is set to broadcast as in keepalived.
      *
      * @param mac 6 bytes
      * @param vip an IPv4 address
@@ -44,8 +44,8 @@ public final class ArpFrame {
     }
 
     /**
-     * The same as an unsolicited reply, for those stacks that ignore the request form. The target MAC is the sender's
-     * own (RFC 5944 section 4.6): only then does Linux treat a reply as gratuitous.
+     * Builds a gratuitous ARP reply, for network stacks that ignore the request. Its target MAC address is the sender's
+     * (RFC 5944 section 4.6), because Linux would not treat the reply as gratuitous otherwise.
      *
      * @param mac 6 bytes
      * @param vip an IPv4 address
@@ -56,8 +56,8 @@ public final class ArpFrame {
     }
 
     /**
-     * Asks whether somebody else holds the address, without changing any ARP cache: the sender address is 0.0.0.0 (RFC
-     * 5227 section 2.1.1).
+     * Builds an ARP probe, which asks whether another host uses the address. Its sender address is 0.0.0.0, so it does
+     * not change any ARP cache (RFC 5227 section 2.1.1).
      *
      * @param mac 6 bytes
      * @param vip an IPv4 address
@@ -67,7 +67,7 @@ public final class ArpFrame {
     }
 
     /**
-     * A normal ARP request (RFC 826).
+     * Builds an ordinary ARP request (RFC 826).
      *
      * @param mac 6 bytes
      * @param sender the asking host's own IPv4 address
@@ -83,12 +83,12 @@ public final class ArpFrame {
      * @param opcode {@link #REQUEST}, {@link #REPLY} or another 16-bit number
      * @param senderMac the sender's hardware address in the lower 48 bits
      * @param senderIp the sender's address; 0.0.0.0 in a probe
-     * @param targetIp the address it is about
+     * @param targetIp the address that a request asks for, or that a reply is sent to
      */
     public record Message(int opcode, long senderMac, IpAddress senderIp, IpAddress targetIp) {}
 
     /**
-     * Reads a frame from the buffer's position on; trailing padding is ignored and the buffer is left as it was.
+     * Parses the frame at the buffer's position, without modifying the buffer. Trailing padding is ignored.
      *
      * @return empty if it is not ARP for IPv4 over Ethernet
      */

@@ -6,7 +6,7 @@ import java.util.Arrays;
 
 /** The authentication of VRRPv2 advertisements (RFC 2338 section 5.3.6). Version 3 has none. */
 public sealed interface Authentication {
-    /** The number in the Auth Type field. */
+    /** Returns the value of the Auth Type field. */
     int type();
 
     /** Appends the eight bytes of the Authentication Data field. */
@@ -25,16 +25,16 @@ public sealed interface Authentication {
         }
     }
 
-    /** Type 1: eight bytes of clear text, which guards against mistakes and not against an attacker. */
+    /** Type 1: a cleartext password of eight bytes. It protects against misconfiguration, but not against attackers. */
     final class Pass implements Authentication {
-        /** How many bytes of a password go on the wire; a longer one is truncated, as in keepalived. */
+        /** The length of a password on the wire, in bytes. A longer password is truncated, as in keepalived. */
         public static final int LENGTH = 8;
 
         static final int TYPE = 1;
 
         private final byte[] data;
 
-        /** @param password the clear text; what exceeds {@link #LENGTH} bytes of UTF-8 is not used */
+        /** @param password the password, of which only the first {@link #LENGTH} bytes of UTF-8 are used */
         public Pass(String password) {
             this(Arrays.copyOf(password.getBytes(StandardCharsets.UTF_8), LENGTH));
         }
@@ -59,7 +59,7 @@ public sealed interface Authentication {
             buffer.put(data);
         }
 
-        /** Compares in constant time, without a copy. */
+        /** Compares the password with the bytes at the offset, in constant time. */
         boolean matches(ByteBuffer message, int offset) {
             int difference = 0;
             for (int i = 0; i < LENGTH; i++) {
@@ -68,7 +68,7 @@ public sealed interface Authentication {
             return difference == 0;
         }
 
-        /** The eight bytes as they go on the wire, padded with zeros. */
+        /** Returns the eight bytes that are sent, padded with zeros. */
         public byte[] data() {
             return data.clone();
         }

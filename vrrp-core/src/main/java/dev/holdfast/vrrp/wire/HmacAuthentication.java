@@ -12,20 +12,19 @@ import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Signs and verifies the advertisements of one virtual router; {@link HmacTrailer} describes the format. It stores its
- * own sequence and the last sequence of each sender. Not thread-safe.
+ * Signs and verifies the advertisements of one virtual router, in the format that {@link HmacTrailer} describes. This
+ * class is not thread-safe.
  *
- * <p>An advertisement with a wrong time is either a replay or the result of a wrong clock. It is refused, and the caller sends
- * a question with a unique number ({@link #challenge}). Each MASTER repeats its advertisement with that number ({@link #respond}). A
- * replay can't contain the number, so the answer is accepted regardless of the clocks.
+ * <p>Each signature includes a sequence number that is based on the sender's clock. An advertisement whose time is
+ * wrong is rejected, because it may be a replay. Since it may also come from a MASTER with a wrong clock, the caller
+ * then sends a {@linkplain #challenge challenge} with a unique number. A MASTER {@linkplain #respond responds} with an
+ * advertisement that contains this number, which a replay cannot, so the response is accepted regardless of the clocks.
  *
- * <p>The time is a parameter, in UTC. The own sequence does not go back when the clock does. It restarts only when it
- * is ahead by more than the window, because receivers would refuse it then.
- *
- * <p>The only allocation is the result of {@link Mac#doFinal()}: 48 bytes per packet.
+ * <p>The sequence number keeps increasing when the local clock is set back. It is only reset if it is ahead of the
+ * clock by more than the time window, because receivers would reject it.
  */
 public final class HmacAuthentication {
-    /** How many bytes signing adds to a message. */
+    /** The number of bytes that signing adds to a message. */
     public static final int TRAILER_LENGTH = HmacTrailer.LENGTH;
 
     private static final String ALGORITHM = "HmacSHA256";
@@ -40,7 +39,7 @@ public final class HmacAuthentication {
     private final Mac[] macs;
     private final ReplayGuard replays;
 
-    /** The HMAC's input. It is an array, because {@link Mac} would copy any other buffer. */
+    /** The input of the HMAC. It is an array, because {@link Mac} would copy any other kind of buffer. */
     private final byte[] input = new byte[HmacTrailer.PSEUDO_HEADER_LENGTH + LONGEST_MESSAGE + HmacTrailer.LENGTH];
 
     private final ByteBuffer inputBuffer = ByteBuffer.wrap(input);
@@ -48,18 +47,18 @@ public final class HmacAuthentication {
     private boolean hasSigned;
     private long lastSequence;
 
-    /** The scheme of the next signed message: advertisement, question or answer. */
+    /** Whether the next signed message is an advertisement, a challenge or a response. */
     private int nextScheme = HmacTrailer.SCHEME_HMAC_SHA256;
 
     private long nextNumber;
 
-    /** The number of the question that nobody has answered yet. */
+    /** The number of the last challenge that this router has sent. */
     private long pendingChallenge;
 
     private boolean awaitingResponse;
     private boolean hasChallengedSinceLastAdvertisement;
 
-    /** The highest question number from each process of another host. */
+    /** The highest challenge number from each process on another host, so that a replay gets no response. */
     private ReplayGuard challenges = new ReplayGuard();
 
     private boolean isNewChallenge;
@@ -70,20 +69,15 @@ public final class HmacAuthentication {
 
     /** The kind of a message that passed {@link #verify}. */
     public enum MessageKind {
-        /** A normal advertisement. */
+        /** An ordinary advertisement, or the response to this router's challenge. */
         ADVERTISEMENT,
-        /** Another host asks whether a MASTER is alive. */
+        /** A challenge, by which another host asks a MASTER to prove that it is alive. */
         CHALLENGE,
-        /** A MASTER's answer to another host. */
+        /** A MASTER's response to another host's challenge. */
         RESPONSE_TO_OTHER_HOST
     }
 
-    /**
-     * @param settings keys and rules
-     * @param family the family of the IP packets
-     * @param version the version of the messages
-     * @param virtualRouterId 1..255
-     */
+    /** Creates an instance that has not seen any sequence numbers yet. */
     public HmacAuthentication(HmacSettings settings, IpFamily family, VrrpVersion version, int virtualRouterId) {
         this(settings, family, version, virtualRouterId, new ReplayGuard());
     }
@@ -101,8 +95,8 @@ public final class HmacAuthentication {
     }
 
     /**
-     * Returns a replacement with new keys or rules. It keeps all sequences, so a key rotation does not allow replays.
-     * Do not use the old object afterwards.
+     * Returns a replacement with new settings, after which this object must no longer be used. The sequence numbers are
+     * kept, so that a key rotation does not allow replays.
      */
     public HmacAuthentication with(HmacSettings changed, VrrpVersion changedVersion) {
         HmacAuthentication next = new HmacAuthentication(changed, family, changedVersion, virtualRouterId, replays);
@@ -125,19 +119,19 @@ public final class HmacAuthentication {
         }
     }
 
-    /** How many bytes to reserve after a message for {@link #sign}: 28, or 0 when nothing is signed. */
+    /** Returns the number of bytes to reserve after a message for {@link #sign}, which is 0 if signing is off. */
     public int trailerLength() {
         return settings.signs() ? HmacTrailer.LENGTH : 0;
     }
 
     /**
-     * Writes the trailer of one advertisement. The copies for several unicast peers are one advertisement: they get the same
-     * trailer. Does nothing if this router does not sign.
+     * Writes the trailer of an advertisement, unless signing is off. For unicast, sign only once and send the same
+     * trailer to all peers.
      *
-     * @param message from position to limit: the VRRP message, followed by {@link #trailerLength} bytes; position and limit
-     *     don't move, the byte order does not matter
-     * @param sourceHigh the packet's source, as in {@link IpAddress#high()}
-     * @param sourceLow as in {@link IpAddress#low()}
+     * @param message the VRRP message followed by {@link #trailerLength} bytes, between the buffer's position and its
+     *     limit, which are not changed
+     * @param sourceHigh the {@linkplain IpAddress#high() upper half} of the packet's source address
+     * @param sourceLow the lower half of the source address
      * @param utcSeconds seconds since 1970
      * @param nanoOfSecond 0..999,999,999
      */
@@ -182,11 +176,12 @@ public final class HmacAuthentication {
     }
 
     /**
-     * Makes the next signed message ask whether a MASTER is alive; its other fields do not matter. Call it after an
-     * advertisement was refused with HMAC_STALE or HMAC_REPLAY.
+     * Turns the next signed message into a challenge. Call this after an advertisement was rejected with HMAC_STALE or
+     * HMAC_REPLAY.
      *
-     * @param number counts up from a random start; it need not be secret, because only a key holder can ask
-     * @return whether this router signs, so that it can ask
+     * @param number a counter that starts at a random value. It does not need to be secret, because sending a challenge
+     *     requires the key
+     * @return false if this router does not sign, and so cannot send a challenge
      */
     public boolean challenge(long number) {
         if (!settings.signs()) {
@@ -200,15 +195,16 @@ public final class HmacAuthentication {
         return true;
     }
 
-    /** Whether it has asked since its last advertisement: somebody else may be MASTER by now. */
+    /** Returns whether a challenge was sent since the last advertisement, in which case another MASTER may exist. */
     public boolean hasChallengedSinceLastAdvertisement() {
         return hasChallengedSinceLastAdvertisement;
     }
 
     /**
-     * Makes the next signed message answer the question just received ({@link #messageKind}). Only a MASTER may call it.
+     * Turns the next signed message into the response to the challenge that was just verified. Only a MASTER may call
+     * this.
      *
-     * @return whether it may be answered: each question gets one answer, because it can be replayed in a flood
+     * @return whether to send the response. Each challenge gets only one, because an attacker can replay it in a flood
      */
     public boolean respond() {
         if (!settings.signs() || messageKind != MessageKind.CHALLENGE || !isNewChallenge) {
@@ -220,28 +216,29 @@ public final class HmacAuthentication {
         return true;
     }
 
-    /** The kind of the last message that passed {@link #verify}. */
+    /** Returns the kind of the last message that passed {@link #verify}. */
     public MessageKind messageKind() {
         return messageKind;
     }
 
     /**
-     * After HMAC_STALE: how far the time of the sender is ahead of ours; negative: behind. The value is authenticated.
+     * Returns how far the sender's clock is ahead (or, if negative, behind) after {@link #verify} has returned
+     * HMAC_STALE. The value is authenticated.
      */
     public int secondsAhead() {
         return secondsAhead;
     }
 
     /**
-     * Whether a well-formed message comes from a holder of a key, and is not a replay. Nothing is remembered of a
-     * sender whose HMAC is wrong.
+     * Verifies that a message was signed with one of the keys, and is not a replay. A message with a wrong HMAC does
+     * not affect the stored sequence numbers.
      *
-     * @param advertisement what {@link AdvertisementReader#read} has accepted, trailers allowed
-     * @param sourceHigh the packet's source, as in {@link IpAddress#high()}
-     * @param sourceLow as in {@link IpAddress#low()}
+     * @param advertisement a reader that has just accepted the message
+     * @param sourceHigh the {@linkplain IpAddress#high() upper half} of the packet's source address
+     * @param sourceLow the lower half of the source address
      * @param utcSeconds seconds since 1970
-     * @return null if it is valid, and {@link #messageKind} gives its kind; else HMAC_MISSING, HMAC_MALFORMED,
-     *     HMAC_UNKNOWN_KEY, HMAC_BAD, HMAC_STALE or HMAC_REPLAY
+     * @return null if the message is valid, in which case {@link #messageKind} returns its kind. Otherwise
+     *     HMAC_MISSING, HMAC_MALFORMED, HMAC_UNKNOWN_KEY, HMAC_BAD, HMAC_STALE or HMAC_REPLAY
      */
     public @Nullable RejectReason verify(
             AdvertisementReader advertisement, long sourceHigh, long sourceLow, long utcSeconds) {
@@ -315,7 +312,7 @@ public final class HmacAuthentication {
         return -1;
     }
 
-    /** The HMAC over a message and its trailer. Only the first 16 bytes are used. */
+    /** Computes the HMAC of a message and its trailer. Only its first 16 bytes are transmitted. */
     private byte[] hmac(Mac mac, ByteBuffer message, int start, int length, long sourceHigh, long sourceLow) {
         inputBuffer.clear();
         inputBuffer

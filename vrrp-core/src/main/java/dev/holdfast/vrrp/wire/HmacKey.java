@@ -5,7 +5,7 @@ import java.security.MessageDigest;
 import java.util.Arrays;
 import java.util.HexFormat;
 
-/** A secret for signing advertisements, and its id in the trailer. */
+/** A secret key for signing advertisements, and the ID that identifies it in the trailer. */
 public final class HmacKey {
     /** The minimum key length in bytes, to prevent guessing. */
     public static final int MIN_LENGTH = 32;
@@ -13,7 +13,7 @@ public final class HmacKey {
     /** The maximum key length in bytes: one SHA-256 block. A longer key would be hashed first. */
     public static final int MAX_LENGTH = 64;
 
-    /** What {@link #parse} accepts. */
+    /** Describes the input that {@link #parse} accepts, for error messages. */
     public static final String ACCEPTED = "32..64 bytes of text, or hex: and 64..128 hexadecimal digits";
 
     private static final String HEX = "hex:";
@@ -24,11 +24,11 @@ public final class HmacKey {
     /**
      * @param id 1..255
      * @param secret 32..64 bytes
-     * @throws IllegalArgumentException if one of them is not; the message does not quote the secret
+     * @throws IllegalArgumentException if either is out of range. The message never quotes the secret
      */
     public HmacKey(int id, byte[] secret) {
         if (id < 1 || id > 255) {
-            throw new IllegalArgumentException("the id of an HMAC key must be 1..255, not " + id);
+            throw new IllegalArgumentException("the ID of an HMAC key must be 1..255, not " + id);
         }
         if (secret.length < MIN_LENGTH || secret.length > MAX_LENGTH) {
             throw new IllegalArgumentException("HMAC key " + id + " must have 32..64 bytes, not " + secret.length);
@@ -38,9 +38,10 @@ public final class HmacKey {
     }
 
     /**
-     * Parses a configured key: {@code hex:} and pairs of hexadecimal digits, or else the text's own bytes (UTF-8).
+     * Parses a configured key. Text that starts with {@code hex:} is decoded as hexadecimal, and any other text is used
+     * as UTF-8 bytes.
      *
-     * @throws IllegalArgumentException if it is no key; the message does not quote the text
+     * @throws IllegalArgumentException if the key is invalid. The message never quotes it
      */
     public static HmacKey parse(int id, String text) {
         if (!text.startsWith(HEX)) {
@@ -50,13 +51,13 @@ public final class HmacKey {
         try {
             secret = HexFormat.of().parseHex(text.substring(HEX.length()));
         } catch (IllegalArgumentException e) {
-            // Without its cause, which quotes a piece of the text.
+            // Omit the cause, because it quotes part of the key.
             throw new IllegalArgumentException("HMAC key " + id + " must consist of pairs of hexadecimal digits");
         }
         return new HmacKey(id, secret);
     }
 
-    /** The number in the trailer, 1..255. */
+    /** Returns the key ID, 1..255. */
     public int id() {
         return id;
     }

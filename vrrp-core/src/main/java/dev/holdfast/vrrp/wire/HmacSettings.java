@@ -3,19 +3,19 @@ package dev.holdfast.vrrp.wire;
 import java.util.List;
 
 /**
- * How an instance authenticates its advertisements.
+ * The settings for signing and verifying an instance's advertisements.
  *
- * @param keys all keys that advertisements may be signed with, each id once, at least one; several while keys are rotated
- * @param activeKeyId the id of the key to sign with
+ * @param keys the accepted keys, which must have distinct IDs. There are several during a key rotation
+ * @param activeKeyId the ID of the key to sign with
  * @param mode whether trailers are sent and required
- * @param windowSeconds 1..300: how far the time in a trailer may be from ours (keepalived's anti-replay mode {@code time});
- *     or {@link #MONOTONIC}: the clocks need not agree, a sender's sequence must grow (mode {@code monotonic})
+ * @param windowSeconds how far the time in a trailer may differ from the local time, 1..300 (keepalived's anti-replay
+ *     mode {@code time}). With {@link #MONOTONIC}, the clocks may differ, and each sender's sequence number only has to
+ *     increase (mode {@code monotonic})
  */
 public record HmacSettings(List<HmacKey> keys, int activeKeyId, HmacMode mode, int windowSeconds) {
-    /** No window. */
+    /** The value of {@link #windowSeconds} that disables the time check. */
     public static final int MONOTONIC = 0;
 
-    /** The longest window. */
     public static final int MAX_WINDOW_SECONDS = 300;
 
     private static final long SECOND_NANOS = 1_000_000_000L;
@@ -24,7 +24,7 @@ public record HmacSettings(List<HmacKey> keys, int activeKeyId, HmacMode mode, i
     public HmacSettings {
         keys = List.copyOf(keys);
         if (keys.stream().map(HmacKey::id).distinct().count() != keys.size()) {
-            throw new IllegalArgumentException("each HMAC key needs an id of its own, not "
+            throw new IllegalArgumentException("each HMAC key needs a unique ID, but the IDs are "
                     + keys.stream().map(HmacKey::id).toList());
         }
         if (keys.stream().noneMatch(key -> key.id() == activeKeyId)) {
@@ -36,7 +36,7 @@ public record HmacSettings(List<HmacKey> keys, int activeKeyId, HmacMode mode, i
         }
     }
 
-    /** The window where none is configured: three intervals, but at least 5 s and at most the longest one. */
+    /** Returns the default time window, which is three advertisement intervals, limited to between 5 s and 300 s. */
     public static int defaultWindowSeconds(long advertisementIntervalNanos) {
         long threeIntervals = (3 * advertisementIntervalNanos + SECOND_NANOS - 1) / SECOND_NANOS;
         return Math.clamp(threeIntervals, 5, MAX_WINDOW_SECONDS);
@@ -51,13 +51,16 @@ public record HmacSettings(List<HmacKey> keys, int activeKeyId, HmacMode mode, i
         return windowSeconds != MONOTONIC;
     }
 
-    /** How a router handles trailers. To enable signing without an outage, set all routers to each mode in this order. */
+    /**
+     * How a router handles trailers. To enable signing without an outage, move all routers through these modes in
+     * order.
+     */
     public enum HmacMode {
-        /** Verifies trailers that come, sends none, accepts advertisements without one. */
+        /** Does not sign. Verifies signed advertisements, and also accepts unsigned ones. */
         RECEIVE_ONLY,
-        /** Sends trailers, verifies those that come, accepts advertisements without one. */
+        /** Signs. Verifies signed advertisements, and also accepts unsigned ones. */
         PERMISSIVE,
-        /** Sends trailers and accepts no advertisement without one. */
+        /** Signs, and rejects unsigned advertisements. */
         ENFORCE
     }
 }

@@ -1,8 +1,8 @@
 package dev.holdfast.vrrp.wire;
 
 /**
- * The bytes that authenticate an advertisement, appended to the VRRP message of either version (draft-cassen-vrrp-auth-hmac,
- * keepalived since 2.4.2), network byte order:
+ * The trailer that authenticates an advertisement (draft-cassen-vrrp-auth-hmac, supported by keepalived since 2.4.2).
+ * It follows the VRRP message of either version, in network byte order:
  * <pre>
  *    0                   1                   2                   3
  *    0 1 2 3 4 5 6 7 8 9 0 1 2 3 4 5 6 7 8 9 0 1 2 3 4 5 6 7 8 9 0 1
@@ -17,13 +17,13 @@ package dev.holdfast.vrrp.wire;
  *   |                            (4 words)                          |
  *   +-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+
  * </pre>
- * The HMAC is taken over a pseudo-header of 20 bytes (4 or 6 for the IP version, the VRRP version, the virtual router id, 0, the
- * source address, zeros up to 16 bytes), the VRRP message with a checksum of 0, the trailer up to the HMAC, and 16 zeros. The
- * destination is not part of it, so one signature serves all unicast peers.
+ * The HMAC covers a 20-byte pseudo-header, the VRRP message with its checksum set to 0, and the trailer with its HMAC
+ * set to 0. The pseudo-header consists of the IP version, the VRRP version, the virtual router ID, a zero byte, and the
+ * source address padded to 16 bytes. It omits the destination, so that one signature serves all unicast peers.
  *
- * <p>Scheme 1 is an advertisement. Holdfast adds two, with numbers that nobody will assign: 253 is a question, whose sequence
- * counts up from a random start; 254 is a MASTER's advertisement that answers it with the same number
- * ({@link HmacAuthentication}). Other programs refuse both.
+ * <p>Scheme 1 is an advertisement. Holdfast adds two schemes that other implementations reject: 253 is a challenge, and
+ * 254 is a MASTER's response to it. Both carry the challenge's number in the sequence field; see {@link
+ * HmacAuthentication}.
  *
  * <p>Over IPv4 the message's checksum does not cover the trailer; over IPv6 it does, because the kernel computes it.
  */
@@ -47,18 +47,18 @@ final class HmacTrailer {
 
     private HmacTrailer() {}
 
-    /** The sequence that a clock gives, with a counter of 0; the seconds wrap in 2106. */
+    /** Returns the sequence number for a point in time, with a counter of 0. The seconds wrap around in 2106. */
     static long sequence(long utcSeconds, int nanoOfSecond) {
         long fraction = nanoOfSecond * FRACTIONS_PER_SECOND / SECOND_NANOS;
         return utcSeconds << 32 | fraction << 16;
     }
 
-    /** Whether one sequence is later than the other, also where the seconds wrap (RFC 1982). */
+    /** Returns whether a sequence number is later than another, allowing for wraparound (RFC 1982). */
     static boolean isAfter(long sequence, long other) {
         return sequence - other > 0;
     }
 
-    /** How many seconds the sequence's time is behind {@code utcSeconds}; negative: ahead. */
+    /** Returns the age of a sequence number in seconds, which is negative if its time lies in the future. */
     static int ageSeconds(long sequence, long utcSeconds) {
         return (int) utcSeconds - (int) (sequence >>> 32);
     }

@@ -3,11 +3,11 @@ package dev.holdfast.vrrp.wire;
 import dev.holdfast.vrrp.net.IpFamily;
 import java.nio.ByteBuffer;
 
-/** The ones' complement sum of IP (RFC 1071). Sums are kept in a long and folded once, at the end. */
+/** The Internet checksum (RFC 1071). Partial sums are accumulated in a {@code long}, and folded once at the end. */
 final class InternetChecksum {
     private InternetChecksum() {}
 
-    /** The sum of the 16-bit words from {@code offset} on; a last odd byte counts as the upper half of a word. */
+    /** Sums the 16-bit words in a range. A trailing odd byte counts as the upper half of a word. */
     static long sum(ByteBuffer bytes, int offset, int length) {
         // Byte by byte, because the buffer's byte order belongs to the caller.
         long sum = 0;
@@ -18,7 +18,7 @@ final class InternetChecksum {
         return (length & 1) == 0 ? sum : sum + ((bytes.get(end) & 0xFF) << 8);
     }
 
-    /** The sum of the pseudo-header; the same formula fits both families (RFC 9568 section 5.2.8). */
+    /** Sums the pseudo-header of either address family (RFC 9568 section 5.2.8). */
     static long pseudoHeader(
             IpFamily family, long srcHigh, long srcLow, long dstHigh, long dstLow, int protocol, int length) {
         long addresses = sumOfWords(srcLow) + sumOfWords(dstLow);
@@ -28,7 +28,7 @@ final class InternetChecksum {
         return addresses + protocol + length;
     }
 
-    /** The sum as 16 bits, carries added in; not complemented. Data with a correct checksum folds to 0xFFFF. */
+    /** Folds a sum into 16 bits, without complementing it. Data with a correct checksum folds to 0xFFFF. */
     static int fold(long sum) {
         long folded = sum;
         while (folded >>> 16 != 0) {

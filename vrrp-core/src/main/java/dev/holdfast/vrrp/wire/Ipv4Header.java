@@ -6,8 +6,8 @@ import java.nio.ByteOrder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The IPv4 header in front of the VRRP message (RFC 791 section 3.1): reads the one that a raw socket delivers, in place and
- * without allocating, and writes the one that it sends. Reusable; not thread-safe.
+ * Reads and writes the IPv4 header that precedes a VRRP message on a raw socket (RFC 791 section 3.1). An instance can
+ * be reused for many packets without allocating memory, and is not thread-safe.
  * <pre>
  *    0                   1                   2                   3
  *    0 1 2 3 4 5 6 7 8 9 0 1 2 3 4 5 6 7 8 9 0 1 2 3 4 5 6 7 8 9 0 1
@@ -35,13 +35,12 @@ public final class Ipv4Header {
     private int ttl;
 
     /**
-     * Checks the header and, if it is valid, narrows the buffer to the VRRP message: position after the
-     * header and its options, limit where the total length ends. A refused datagram leaves position and limit
-     * unchanged. The getters are also valid after a refusal, except after TRUNCATED and IP_HEADER. The kernel
-     * checks the header checksum.
+     * Validates the header, except for its checksum, which the kernel has verified. If the header is valid, this
+     * narrows the buffer's position and limit to the VRRP message, and otherwise it leaves them unchanged. The getters
+     * are valid afterward, unless the result is TRUNCATED or IP_HEADER.
      *
-     * @param datagram position to limit: the IPv4 datagram
-     * @param minimumTtl the least TTL accepted; 255 refuses packets that passed a router (RFC 9568 section 5.1.1.3)
+     * @param datagram the IPv4 packet, between the buffer's position and its limit
+     * @param minimumTtl the lowest TTL to accept. A value of 255 rejects routed packets (RFC 9568 section 5.1.1.3)
      * @return null if it is valid, else TRUNCATED, IP_HEADER, FRAGMENT or TTL
      */
     public @Nullable RejectReason read(ByteBuffer datagram, int minimumTtl) {
@@ -65,7 +64,7 @@ public final class Ipv4Header {
         ttl = datagram.get(at + 8) & 0xFF;
         source = unsignedInt(datagram, at + 12);
         destination = unsignedInt(datagram, at + 16);
-        // More fragments follow, or this one is not the first; "don't fragment" is of no interest.
+        // The mask covers the "more fragments" flag and the fragment offset, but not "don't fragment".
         if ((unsignedShort(datagram, at + 6) & 0x3FFF) != 0) {
             return RejectReason.FRAGMENT;
         }
@@ -77,11 +76,11 @@ public final class Ipv4Header {
     }
 
     /**
-     * Writes a header in front of a message, for a raw socket (IP_HDRINCL, raw(7)): without options and never to be
-     * fragmented, like the kernel's own. So the identification has no meaning (RFC 6864 section 4.1). It is not 0,
-     * because the kernel would replace it. The checksum stays 0: the kernel fills it in.
+     * Writes a header for a raw socket with IP_HDRINCL; see raw(7). The header has no options and sets "don't
+     * fragment", so the identification field is meaningless (RFC 6864 section 4.1). That field is set to 1, because the
+     * kernel would replace a 0. The kernel also fills in the checksum.
      *
-     * @param datagram position: where the header goes; limit: the end of the message. Both stay
+     * @param datagram the whole packet, between the buffer's position and its limit, which are not changed
      * @param trafficClass 0..255
      * @param ttl 1..255
      * @param source as in {@link IpAddress#low()}
@@ -101,12 +100,12 @@ public final class Ipv4Header {
                 .putInt((int) destination);
     }
 
-    /** The sender, as in {@link IpAddress#low()}; the high half of an IPv4 address is 0. */
+    /** Returns the source address, in the format of {@link IpAddress#low()}. */
     public long source() {
         return source;
     }
 
-    /** The destination, as in {@link IpAddress#low()}. */
+    /** Returns the destination address, in the format of {@link IpAddress#low()}. */
     public long destination() {
         return destination;
     }

@@ -7,8 +7,8 @@ import java.nio.ByteBuffer;
 import java.util.Optional;
 
 /**
- * Whole Ethernet frames of neighbor discovery with one link-layer address option (RFC 4861 sections 4.3 and 4.4). An
- * unsolicited Neighbor Advertisement is to IPv6 what gratuitous ARP is to IPv4.
+ * Builds and parses IPv6 neighbor discovery messages with one link-layer address option (RFC 4861 sections 4.3 and
+ * 4.4). An unsolicited neighbor advertisement is the IPv6 equivalent of gratuitous ARP. The frames have this layout:
  * <pre>
  *   Ethernet (14) | IPv6 header (40)
  *   type (1) | code 0 (1) | checksum (2) | flags, reserved (4) | target address (16)
@@ -47,12 +47,12 @@ public final class NeighborDiscovery {
     private NeighborDiscovery() {}
 
     /**
-     * A whole Ethernet frame that tells all nodes on the link that the address is at this MAC, overriding what they have
-     * cached (RFC 9568 section 6.4.2).
+     * Builds an unsolicited neighbor advertisement, which overrides the cached MAC address of the VIP on all nodes of
+     * the link (RFC 9568 section 6.4.2).
      *
      * @param mac 6 bytes
      * @param vip an IPv6 address, which is the packet's source too
-     * @param router whether this host forwards IPv6: neighbors drop it as their router when the flag is not set
+     * @param router whether this host forwards IPv6. Without this flag, neighbors stop using the host as their router
      */
     public static byte[] unsolicitedAdvertisement(byte[] mac, IpAddress vip, boolean router) {
         if (vip.family() != IpFamily.IPV6) {
@@ -63,8 +63,7 @@ public final class NeighborDiscovery {
     }
 
     /**
-     * Reads an advertisement without the headers around it, solicited or not, from the buffer's position on; the buffer is left as it
-     * was.
+     * Parses the ICMPv6 message at the buffer's position as a neighbor advertisement, without modifying the buffer.
      *
      * @return empty if it is not an advertisement, or has no Ethernet address
      */
@@ -90,8 +89,8 @@ public final class NeighborDiscovery {
     }
 
     /**
-     * Asks who holds an address. The holder answers only the sender, so no other cache changes. A solicitation from the
-     * unspecified address would be answered to all nodes.
+     * Builds a neighbor solicitation, which asks whether another host uses the target address. It has a real source
+     * address, because the response would otherwise be sent to all nodes and change their caches.
      *
      * @param mac 6 bytes
      * @param source a link-local address of this host

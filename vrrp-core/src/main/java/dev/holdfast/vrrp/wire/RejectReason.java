@@ -3,8 +3,8 @@ package dev.holdfast.vrrp.wire;
 import java.util.Locale;
 
 /**
- * Why a datagram of protocol 112 was refused (RFC 9568 section 7.1, RFC 3768 section 7.1). Tests, logs and metric
- * labels use the same name.
+ * The reason why a VRRP packet was rejected (RFC 9568 section 7.1, RFC 3768 section 7.1). Tests, log messages and
+ * metrics all use its {@link #label}.
  */
 public enum RejectReason {
     /** The packet is shorter than its headers specify, or too short to be an advertisement. */
@@ -58,7 +58,7 @@ public enum RejectReason {
 
     private final String label = name().toLowerCase(Locale.ROOT);
 
-    /** The name in metrics, status and logs, for example {@code auth_data}. */
+    /** Returns the name used in metrics, the status and the log, for example {@code auth_data}. */
     public String label() {
         return label;
     }

@@ -1,6 +1,6 @@
 package dev.holdfast.vrrp.wire;
 
-/** The protocol's versions in use: 2 (RFC 3768, IPv4 only) and 3 (RFC 9568, both families). */
+/** The VRRP versions: 2 (RFC 3768), which only supports IPv4, and 3 (RFC 9568), which also supports IPv6. */
 public enum VrrpVersion {
     V2(2, 1_000_000_000L, 255),
     V3(3, 10_000_000L, 4095);
@@ -15,22 +15,22 @@ public enum VrrpVersion {
         this.maxIntervalUnits = maxIntervalUnits;
     }
 
-    /** The number in the upper four bits of an advertisement's first byte. */
+    /** Returns the value of an advertisement's version field. */
     public int number() {
         return number;
     }
 
-    /** What one unit of the interval field means: a second in version 2, a centisecond in version 3. */
+    /** Returns the unit of the interval field, which is a second in version 2 and a centisecond in version 3. */
     public long intervalUnitNanos() {
         return intervalUnitNanos;
     }
 
-    /** The longest advertisement interval that fits the field: 255 s in version 2, 40.95 s in version 3. */
+    /** Returns the longest advertisement interval, which is 255 s in version 2 and 40.95 s in version 3. */
     public long maxIntervalNanos() {
         return maxIntervalUnits * intervalUnitNanos;
     }
 
-    /** Whether an advertisement of this version can carry this interval: whole units, from 1 to the maximum. */
+    /** Returns whether the interval is a whole number of units that fits into the interval field. */
     public boolean supportsInterval(long nanos) {
         return nanos >= intervalUnitNanos && nanos <= maxIntervalNanos() && nanos % intervalUnitNanos == 0;
     }

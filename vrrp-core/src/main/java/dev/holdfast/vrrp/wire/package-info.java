@@ -1,5 +1,6 @@
 /**
- * The bytes of VRRP: advertisements of version 2 (RFC 3768, authentication of RFC 2338) and 3 (RFC 9568), HMAC trailers, frames of ARP and of neighbor discovery.
+ * The wire formats: VRRP advertisements of version 2 (RFC 3768, with the authentication of RFC 2338) and version 3 (RFC
+ * 9568), their HMAC trailers, and the frames of ARP and IPv6 neighbor discovery.
  */
 @NullMarked
 package dev.holdfast.vrrp.wire;

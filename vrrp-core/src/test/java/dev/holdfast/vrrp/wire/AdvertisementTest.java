@@ -21,8 +21,8 @@ class AdvertisementTest {
     private static final Authentication PASS = new Authentication.Pass("secret");
 
     static final List<Arguments> WRONG = List.of(
-            arguments(VrrpVersion.V3, 0, 100, SECOND, ONE, NONE, "virtual router id must be 1..255, not 0"),
-            arguments(VrrpVersion.V3, 256, 100, SECOND, ONE, NONE, "virtual router id must be 1..255, not 256"),
+            arguments(VrrpVersion.V3, 0, 100, SECOND, ONE, NONE, "virtual router ID must be 1..255, not 0"),
+            arguments(VrrpVersion.V3, 256, 100, SECOND, ONE, NONE, "virtual router ID must be 1..255, not 256"),
             arguments(VrrpVersion.V3, 1, -1, SECOND, ONE, NONE, "priority must be 0..255, not -1"),
             arguments(VrrpVersion.V3, 1, 256, SECOND, ONE, NONE, "priority must be 0..255, not 256"),
             arguments(VrrpVersion.V3, 1, 100, 0L, ONE, NONE, "10..40950 ms"),
@@ -40,7 +40,7 @@ class AdvertisementTest {
                     List.of(ONE.getFirst(), ONE_IPV6.getFirst()),
                     NONE,
                     "addresses of one family"),
-            arguments(VrrpVersion.V3, 1, 100, SECOND, ONE, PASS, "version 3 has no authentication"),
+            arguments(VrrpVersion.V3, 1, 100, SECOND, ONE, PASS, "version 3 does not support the authentication type"),
             arguments(
                     VrrpVersion.V3,
                     1,

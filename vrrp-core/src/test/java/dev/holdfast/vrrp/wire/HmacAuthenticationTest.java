@@ -463,7 +463,7 @@ class HmacAuthenticationTest {
     void rejectsInvalidSettings() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> new HmacSettings(List.of(KEY, KEY), 1, HmacMode.ENFORCE, 5))
-                .withMessageContaining("an id of its own, not [1, 1]");
+                .withMessageContaining("a unique ID, but the IDs are [1, 1]");
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> new HmacSettings(List.of(KEY), 2, HmacMode.ENFORCE, 5))
                 .withMessageContaining("one of [1], not 2");

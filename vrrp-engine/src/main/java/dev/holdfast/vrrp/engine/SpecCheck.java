@@ -29,7 +29,7 @@ final class SpecCheck {
                 errors.add(spec.name() + ": the name is used twice");
             }
             if (!ids.add(spec.id())) {
-                errors.add(spec.name() + ": virtual router id " + spec.virtualRouterId() + " is used twice on "
+                errors.add(spec.name() + ": virtual router ID " + spec.virtualRouterId() + " is used twice on "
                         + spec.interfaceName());
             }
             spec.virtualMac().ifPresent(mac -> checkVirtualMac(spec, mac, links, errors));

@@ -20,8 +20,8 @@ class SpecCheckTest {
     static Stream<Arguments> wrong() {
         return Stream.of(
                 Arguments.of(List.of(spec(), spec().vrid(52)), "VI_1: the name is used twice"),
-                Arguments.of(List.of(spec(), spec().name("b")), "b: virtual router id 51 is used twice on eth0"),
-                Arguments.of(List.of(spec().vrid(0)), "virtual router id must be 1..255"),
+                Arguments.of(List.of(spec(), spec().name("b")), "b: virtual router ID 51 is used twice on eth0"),
+                Arguments.of(List.of(spec().vrid(0)), "virtual router ID must be 1..255"),
                 Arguments.of(List.of(spec().priority(0)), "priority must be 1..255"),
                 Arguments.of(List.of(spec().priority(256)), "priority must be 1..255"),
                 Arguments.of(List.of(spec().v3(Duration.ofMillis(5))), "5000000"),
