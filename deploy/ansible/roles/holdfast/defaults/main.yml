@@ -3,7 +3,7 @@
 holdfast_url: ""
 # Required. The virtual IP, with or without a prefix length. It has no effect on hosts that are already configured.
 holdfast_vip: ""
-# The policy of a new cluster: guarded, manual or observe. To change it later, run "holdfast set policy" on any host.
+# The policy of a new cluster: guarded, manual or observe. To change it later, run "holdfast set policy" on a manager.
 holdfast_policy: guarded
 # Whether to upgrade an existing installation to the release at holdfast_url.
 holdfast_upgrade: false

@@ -30,6 +30,8 @@ public enum PeerRefusal {
     MALFORMED("the message is malformed"),
     /** The message type is unknown, perhaps because the sender runs a newer version. */
     UNKNOWN_REQUEST("the request type is unknown"),
+    /** A policy or a list of witnesses does not carry a valid proof that a Swarm manager set it. */
+    NO_MANAGER_PROOF("the setting is not signed with the manager join token that this host has"),
     /** No TCP connection could be established. */
     UNREACHABLE("the peer is unreachable"),
     /** The connection ended unexpectedly. */

@@ -20,6 +20,7 @@ import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.keepalived.ConfigLoader;
 import dev.holdfast.peer.ClusterSecret;
 import dev.holdfast.peer.PeerChannel;
+import dev.holdfast.peer.net.SocketAddresses;
 import dev.holdfast.swarm.core.peer.Member;
 import dev.holdfast.swarm.core.peer.MemberList;
 import dev.holdfast.swarm.core.peer.PeerReply;
@@ -98,7 +99,8 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
                         "Replace this host's configuration with the cluster's, and ignore any keepalived.conf"))
                 .addOption(CommonOptions.flag(
                         "--accept-commands",
-                        "Also copy scripts, hooks and other settings that act with root privileges"
+                        "Also copy scripts, hooks and other settings that act with root privileges or override"
+                                + " the cluster-wide settings"
                                 + " (default: prompt, or omit them if prompting is not possible)"))
                 .addOption(CommonOptions.runDirOption());
     }
@@ -178,6 +180,9 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
                 : copySettings(parsed, plan, shared, client.awaitMemberName(), name);
         try (ConfigDraft draft = new ConfigDraft(file, text)) {
             addMembershipSettings(draft, baseConfig, name, secret, plan);
+            // The seeds also mark this host as one that has joined, so the member must not be able to leave them empty.
+            List<String> seeds = plan.seeds(name);
+            draft.set("peers.seeds", seeds.isEmpty() ? List.of(SocketAddresses.format(client.address())) : seeds);
             LoadedConfig checked = draft.check();
             output.printWarnings(ConfigDraft.warnings(checked));
             Member.Details details = ClusterAdvertisements.describeLocalHost(
@@ -210,7 +215,7 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
     }
 
     /**
-     * Adds what a member needs: its name, the token, the members to contact first, and whether to sign advertisements.
+     * Adds what a member needs: its name, the token, and whether to sign advertisements.
      */
     private static void addMembershipSettings(
             ConfigDraft draft, HoldfastConfig baseConfig, String name, ClusterSecret secret, JoinPlan plan) {
@@ -220,7 +225,6 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
         if (!baseConfig.peers().secrets().contains(secret)) {
             draft.setSecret(secret);
         }
-        draft.set("peers.seeds", plan.seeds(name));
         if (baseConfig.peers().signAdvertisements() != HoldfastConfig.SignAdvertisements.NEVER) {
             draft.set("peers.sign-adverts", requiresSignedAdvertisements(plan.members()) ? "always" : "auto");
         }
@@ -274,7 +278,9 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
         if (shared.describePrivilegedSettings().isEmpty()) {
             return shared;
         }
-        output.err().println("These settings from " + member + " would take effect on this host with root privileges:");
+        output.err()
+                .println("These settings from " + member
+                        + " would act with root privileges on this host, or override the cluster-wide settings:");
         shared.describePrivilegedSettings().forEach(line -> output.err().println("    " + line));
         output.err().flush();
         if (parsed.hasMatchedOption("--accept-commands")

@@ -25,7 +25,8 @@ record SetCommand(Output output) implements Subcommand {
     public CommandSpec spec() {
         return CommandHelp.of("set", "Change a cluster-wide setting")
                 .paragraph("Changes the setting on all hosts. A value in a host's own configuration file takes"
-                        + " precedence on that host. There are three settings.")
+                        + " precedence on that host. There are three settings, and the first two can only be changed on a"
+                        + " Swarm manager.")
                 .paragraph("'policy' controls what Holdfast may change in Docker. With 'guarded' (the default), it"
                         + " makes protective repairs and forces a new cluster after a quorum loss, which can cause"
                         + " split-brain during a network partition. With 'manual', it makes the same repairs, but on"

@@ -84,8 +84,9 @@ public final class ClusterSettings {
         }
     }
 
-    /** Makes {@link #refresh} ignore further changes. */
+    /** Ignores all further changes, because their origin cannot be checked once self-healing has stopped. */
     public synchronized void stop() {
+        membership.close();
         applied = null;
     }
 

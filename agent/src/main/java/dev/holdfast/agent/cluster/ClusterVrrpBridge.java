@@ -6,6 +6,7 @@ import dev.holdfast.agent.cluster.peers.ClusterIdentity;
 import dev.holdfast.agent.cluster.peers.LocalMember;
 import dev.holdfast.agent.cluster.peers.Membership;
 import dev.holdfast.agent.cluster.peers.PeerMessenger;
+import dev.holdfast.agent.cluster.peers.SettingAuthority;
 import dev.holdfast.agent.failover.vrrp.ServiceRouters;
 import dev.holdfast.agent.failover.vrrp.VrrpEngineApi;
 import dev.holdfast.config.HoldfastConfig;
@@ -20,6 +21,7 @@ import dev.holdfast.swarm.core.peer.MemberList;
 import dev.holdfast.swarm.core.peer.SettingKey;
 import dev.holdfast.swarm.host.StateDirectory;
 import dev.holdfast.swarm.loop.Reconciler;
+import dev.holdfast.swarm.sense.SavedJoinTokens;
 import dev.holdfast.vrrp.engine.host.InterfaceInfo;
 import dev.holdfast.vrrp.engine.spec.EngineSpec;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
@@ -28,6 +30,7 @@ import java.net.InetAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -95,7 +98,11 @@ public final class ClusterVrrpBridge implements LocalMember {
         this.config = config;
         this.configFile = configFile;
         this.reconciler = reconciler;
-        this.membership = new Membership(() -> StateDirectory.in(stateDir));
+        this.membership = new Membership(
+                () -> StateDirectory.in(stateDir),
+                () -> SettingAuthority.of(
+                        reconciler.get().map(Reconciler::recentWorld),
+                        SavedJoinTokens.load(StateDirectory.in(stateDir))));
     }
 
     public Membership membership() {
@@ -219,7 +226,12 @@ public final class ClusterVrrpBridge implements LocalMember {
 
     @Override
     public synchronized Map<SettingKey, String> initialSettings() {
-        return config.local().initialValues();
+        Map<SettingKey, String> values = new HashMap<>(config.local().initialValues());
+        if (!config.peers().seeds().isEmpty()) {
+            // A host that has joined may have copied its initial policy from a worker, so it must not sign it.
+            values.remove(SettingKey.POLICY);
+        }
+        return values;
     }
 
     @Override

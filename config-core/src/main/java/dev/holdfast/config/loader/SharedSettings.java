@@ -9,6 +9,7 @@ import com.typesafe.config.ConfigValueFactory;
 import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.config.InstanceConfig;
 import dev.holdfast.config.report.ConfigException;
+import dev.holdfast.swarm.core.peer.SettingKey;
 import dev.holdfast.vrrp.engine.spec.Transport;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -27,6 +28,7 @@ import java.util.stream.Stream;
 public final class SharedSettings {
     private static final String SOURCE_NAME = "the cluster's settings";
     private static final String REJOIN = "swarm.heal.rejoin";
+    private static final String POLICY = SettingKey.POLICY.path();
     private static final String ALERT_URL = "alerts.url";
     private static final String INSTANCES = "vrrp.instances";
     private static final List<String> HOST_SPECIFIC_KEYS = List.of(
@@ -34,10 +36,15 @@ public final class SharedSettings {
     private static final List<String> HOST_SPECIFIC_INSTANCE_KEYS =
             List.of("priority", "initial-state", "unicast.source", "multicast.source");
 
-    /** The keys that make the agent run a program or post anywhere, or that relax such checks. */
+    /**
+     * The keys that make the agent run a program or post anywhere, that relax such checks, or that
+     * override what the managers have set.
+     */
     private static final List<String> PRIVILEGED_KEYS = List.of(
             "alerts.command",
             ALERT_URL,
+            POLICY,
+            SettingKey.WITNESSES.path(),
             "swarm.heal.fence-check",
             "swarm.heal.restart-docker",
             "vrrp.scripts",
@@ -110,9 +117,15 @@ public final class SharedSettings {
                 + (path.equals(ALERT_URL) ? value.replaceFirst("://(?:[^/?#]*@)?([^/?#\"]*).*", "://$1/...\"") : value);
     }
 
-    /** Returns a copy without the settings that {@link #describePrivilegedSettings()} lists. */
+    /**
+     * Returns a copy without the settings that {@link #describePrivilegedSettings()} lists. A policy is kept as the
+     * initial policy, which the managers can replace, so that dropping it cannot enable automatic recovery.
+     */
     public SharedSettings withoutPrivilegedSettings() {
-        return without(privilegedPaths());
+        SharedSettings remaining = without(privilegedPaths());
+        return settings.hasPath(POLICY)
+                ? remaining.with("swarm.heal.initial-policy", settings.getAnyRef(POLICY))
+                : remaining;
     }
 
     private List<String> privilegedPaths() {

@@ -44,6 +44,22 @@ class SharedSettingsTest {
     }
 
     @Test
+    void doesNotLetTheSenderOverrideThePolicyOrTheWitnesses() throws ConfigException {
+        SharedSettings received = parseReceived("swarm.heal { policy = observe, witnesses = [10.0.0.9] }");
+        HoldfastConfig copied = received.withoutPrivilegedSettings().load();
+        MemberList cluster = MemberList.EMPTY.set(SettingKey.POLICY, "manual", "manager", 1);
+
+        assertThat(received.describePrivilegedSettings())
+                .containsExactly("swarm.heal.policy = \"observe\"", "swarm.heal.witnesses = [\"10.0.0.9\"]");
+        assertThat(EffectiveSettings.of(copied, MemberList.EMPTY).value(SettingKey.POLICY))
+                .isEqualTo("observe");
+        assertThat(EffectiveSettings.of(copied, cluster).value(SettingKey.POLICY))
+                .isEqualTo("manual");
+        assertThat(EffectiveSettings.of(copied, cluster).value(SettingKey.WITNESSES))
+                .isEqualTo("gateway");
+    }
+
+    @Test
     void dropsReceivedSecretsAndDockerHost() throws ConfigException {
         assertThat(parseReceived("peers.other-secrets = [{ file = /evil }], swarm.docker-host = \"unix:///evil\"")
                         .toHocon())

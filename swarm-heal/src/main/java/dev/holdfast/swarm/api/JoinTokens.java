@@ -4,19 +4,21 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.Secret;
+import dev.holdfast.swarm.core.peer.ClusterSetting;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Optional;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
  * The worker and manager join tokens of a Swarm. Agents never send them to each other. When a former manager
  * asks to rejoin, both agents prove that they know the manager token with an HMAC, which a worker can neither
- * compute nor use to join.
+ * compute nor use to join. Managers sign the cluster-wide policy and witnesses in the same way.
  */
 public record JoinTokens(Secret worker, Secret manager) {
     private static final String ALGORITHM = "HmacSHA256";
@@ -50,6 +52,20 @@ public record JoinTokens(Secret worker, Secret manager) {
     public boolean isAuthentic(String nodeId, PeerReply.Admitted reply) {
         return constantTimeEquals(
                 createAdmission(nodeId, reply.asManager(), reply.managers()).proof(), reply.proof());
+    }
+
+    /** Returns the setting with a proof that covers all its other components. */
+    public ClusterSetting sign(ClusterSetting setting) {
+        String proof = hmac("setting %s\n%s\n%s\n%s"
+                .formatted(setting.key(), setting.generation(), setting.setBy(), setting.value()));
+        return new ClusterSetting(
+                setting.key(), setting.value(), setting.generation(), setting.setBy(), Optional.of(proof));
+    }
+
+    /** Returns whether the setting was signed with the same manager token. */
+    public boolean isAuthentic(ClusterSetting setting) {
+        return constantTimeEquals(
+                sign(setting).proof().orElseThrow(), setting.proof().orElse(""));
     }
 
     private static boolean constantTimeEquals(String expected, String actual) {

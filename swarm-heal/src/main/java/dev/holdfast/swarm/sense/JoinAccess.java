@@ -71,7 +71,7 @@ public sealed interface JoinAccess {
         if (ca.isEmpty()) {
             return denied(Reason.CA_UNKNOWN);
         }
-        Optional<JoinTokens> savedTokens = SavedJoinTokens.load(environment);
+        Optional<JoinTokens> savedTokens = SavedJoinTokens.load(environment.stateDirectory());
         if (savedTokens.isEmpty()) {
             return denied(Reason.JOIN_TOKEN_MISSING);
         }

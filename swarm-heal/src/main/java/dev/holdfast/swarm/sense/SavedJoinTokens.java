@@ -2,21 +2,24 @@ package dev.holdfast.swarm.sense;
 
 import dev.holdfast.swarm.api.JoinTokens;
 import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.host.StateDirectory;
 import java.io.IOException;
 import java.util.Optional;
 
 /**
- * Stores the Swarm's join tokens on disk, so that a manager that drops out can rejoin. They must be saved in
+ * Stores the Swarm's join tokens on disk, so that a manager that drops out can rejoin, and can sign settings
+ * without a quorum. They must be saved in
  * advance because Docker returns them only while the Swarm has a leader.
  */
-final class SavedJoinTokens {
+public final class SavedJoinTokens {
     /** The file in the state directory; only its owner can read it. */
     static final String FILE = "join-tokens";
 
     private SavedJoinTokens() {}
 
-    static Optional<JoinTokens> load(HealEnvironment environment) {
-        return environment.stateDirectory().tryLoad(FILE, JoinTokens.class);
+    /** Returns the saved tokens, or empty if there are none or they cannot be read. */
+    public static Optional<JoinTokens> load(StateDirectory directory) {
+        return directory.tryLoad(FILE, JoinTokens.class);
     }
 
     /** Fetches the tokens from Docker and saves them if they have changed. Returns whether the file is up to date. */
@@ -24,7 +27,7 @@ final class SavedJoinTokens {
         if (!(environment.administration().readJoinTokens() instanceof ApiReply.Ok<JoinTokens>(JoinTokens tokens))) {
             return false;
         }
-        if (load(environment).equals(Optional.of(tokens))) {
+        if (load(environment.stateDirectory()).equals(Optional.of(tokens))) {
             return true;
         }
         return environment.stateDirectory().trySave(FILE, tokens);

@@ -106,6 +106,10 @@ public final class ControlCommands {
         HandoverHandler handover = new HandoverHandler(engine::handOver, peers::announceHandover);
         commands.put("handover", Handler.of(HandoverHandler.Request.class, handover::handle));
         commands.put("set", Handler.of(ClusterSettings.Request.class, request -> {
+            // An agent that has only just started does not know yet whether its host is a manager.
+            swarm.reconciler()
+                    .filter(reconciler -> reconciler.world().docker().state().isEmpty())
+                    .ifPresent(reconciler -> reconciler.query(new Query.PollDocker()));
             settings.set(request);
             return new ControlServer.Empty();
         }));

@@ -61,6 +61,11 @@ public final class JoinClient implements AutoCloseable {
         channel.connect(List.of(address));
     }
 
+    /** Returns the address of the member that this client contacts. */
+    public InetSocketAddress address() {
+        return address;
+    }
+
     /**
      * Waits for the connection and returns the member's name.
      *

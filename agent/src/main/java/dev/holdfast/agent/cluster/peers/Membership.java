@@ -5,6 +5,7 @@ import dev.holdfast.config.HoldfastConfig.PeersConfig;
 import dev.holdfast.peer.ClusterSecret;
 import dev.holdfast.peer.PeerRefusal;
 import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.peer.ClusterSetting;
 import dev.holdfast.swarm.core.peer.Member;
 import dev.holdfast.swarm.core.peer.MemberList;
 import dev.holdfast.swarm.core.peer.PeerReply;
@@ -50,6 +51,8 @@ import org.slf4j.LoggerFactory;
  * <p>An operator may also replace the token in a single step. The agent then forgets the members, but keeps the
  * settings and the service VIPs, unless the host has moved to a different cluster. See {@link #loadFor}.
  *
+ * <p>The policy and the witnesses need more than the token: see {@link SettingAuthority} and {@link #verifySettings}.
+ *
  * <p>This object's lock guards all mutable fields. Only {@link #list()} and {@link #isInSyncWith} read without it.
  */
 public final class Membership {
@@ -57,11 +60,18 @@ public final class Membership {
     private static final Logger LOG = LoggerFactory.getLogger(Membership.class);
 
     private final Supplier<StateDirectory> stateDirectory;
+    private final Supplier<SettingAuthority> authority;
 
     /** The list that each connected agent sent last. */
     private final Map<String, MemberList> peerLists = new ConcurrentHashMap<>();
 
     private volatile MemberList list = MemberList.EMPTY;
+
+    /**
+     * The newest manager-only settings that were made on this host, or whose proof it has checked. These are the only
+     * ones that it signs, for example after a rotation of the join token.
+     */
+    private MemberList trusted = MemberList.EMPTY;
 
     /** The IDs of the tokens under which the list was written. Anybody who has one of them could have changed it. */
     private Set<String> listTokenIds = Set.of();
@@ -114,8 +124,9 @@ public final class Membership {
     /**
      * Creates an empty replica. The state directory is opened lazily, because an agent without a token never needs it.
      */
-    public Membership(Supplier<StateDirectory> stateDirectory) {
+    public Membership(Supplier<StateDirectory> stateDirectory, Supplier<SettingAuthority> authority) {
         this.stateDirectory = stateDirectory;
+        this.authority = authority;
     }
 
     /** Returns the current list without taking the lock. */
@@ -129,7 +140,8 @@ public final class Membership {
     }
 
     /** The content of the state file. */
-    record SavedState(Set<String> tokenIds, Set<String> retiredTokenIds, Set<String> vips, MemberList list) {}
+    record SavedState(
+            Set<String> tokenIds, Set<String> retiredTokenIds, Set<String> vips, MemberList list, MemberList trusted) {}
 
     /**
      * Returns the part of the list that is valid for this cluster, and loads the list from disk on the first call.
@@ -144,17 +156,22 @@ public final class Membership {
             SavedState state = stateDirectory
                     .get()
                     .tryLoad(FILE, SavedState.class)
-                    .orElse(new SavedState(Set.of(), Set.of(), Set.of(), MemberList.EMPTY));
+                    .orElse(new SavedState(Set.of(), Set.of(), Set.of(), MemberList.EMPTY, MemberList.EMPTY));
             loaded = true;
             listTokenIds = state.tokenIds();
             retiredTokenIds.addAll(state.retiredTokenIds());
             vips = state.vips();
             list = state.list();
+            trusted = state.trusted();
         }
+        return keptIn(cluster, list);
+    }
+
+    private MemberList keptIn(ClusterIdentity cluster, MemberList saved) {
         if (hasKnownToken(cluster)) {
-            return list;
+            return saved;
         }
-        return isSameCluster(cluster) ? list.carryOver(System.currentTimeMillis()) : MemberList.EMPTY;
+        return isSameCluster(cluster) ? saved.carryOver(System.currentTimeMillis()) : MemberList.EMPTY;
     }
 
     private boolean hasKnownToken(ClusterIdentity cluster) {
@@ -186,6 +203,7 @@ public final class Membership {
     /** Switches to the cluster's current tokens. Must be called while the peer channel is closed. */
     synchronized void open(ClusterIdentity cluster) {
         MemberList kept = loadFor(cluster);
+        trusted = keptIn(cluster, trusted);
         if (!hasKnownToken(cluster) && !list.equals(MemberList.EMPTY)) {
             if (isSameCluster(cluster)) {
                 LOG.warn(
@@ -221,6 +239,7 @@ public final class Membership {
         retiredTokenIds.removeAll(acceptedTokenIds);
         listTokenIds = acceptedTokenIds;
         fileUpToDate = false;
+        trusted = trusted.resetTo(Set.of(), System.currentTimeMillis());
         store(list().resetTo(verifiedMembers, System.currentTimeMillis()));
         LOG.warn(
                 "Peers: the old cluster token was removed, so the member list was reset to: {}",
@@ -232,7 +251,7 @@ public final class Membership {
      * Waits for any save in progress, and ignores all later changes. A peer's request may still be running after the
      * agent has released its lock on the state directory.
      */
-    synchronized void close() {
+    public synchronized void close() {
         closed = true;
     }
 
@@ -268,6 +287,19 @@ public final class Membership {
         return list().equals(peerLists.get(agent));
     }
 
+    /** Returns the changes in an agent's list that {@link #merge} will reject, unless it has sent that list before. */
+    List<ClusterSetting> findUnprovenChanges(String from, MemberList remoteList) {
+        if (remoteList.equals(peerLists.get(from))) {
+            return List.of();
+        }
+        return remoteList.settings().stream()
+                .filter(offered -> list().setting(offered.key())
+                        .filter(own -> own.value().equals(offered.value()) || own.generation() > offered.generation())
+                        .isEmpty())
+                .filter(offered -> !authority.get().accepts(offered))
+                .toList();
+    }
+
     /** Merges another agent's replica into this one, and returns the result. */
     synchronized MemberList merge(String from, MemberList remoteList, Set<String> remoteTokenIds) {
         // A host that has restarted (it knows the sender) or is joining (it has seeds) finds old changes in the first
@@ -277,7 +309,7 @@ public final class Membership {
         peerLists.put(from, remoteList);
         boolean isTrusted = Collections.disjoint(remoteTokenIds, retiredTokenIds);
         if (isTrusted) {
-            store(list().merge(remoteList), /* shouldAnnounce= */ !isCatchingUp);
+            store(list().merge(authority.get().filter(from, remoteList)), /* shouldAnnounce= */ !isCatchingUp);
         } else if (!list().hasMember(from)) {
             // The sender's list was written under a retired token, so only the sender's own entry can be trusted.
             Optional<Member> sender = remoteList.entry(from);
@@ -427,13 +459,23 @@ public final class Membership {
 
     /** Changes a setting on all members. */
     public synchronized void set(SettingKey key, String value) throws ControlException {
-        store(list().set(key, value, network.localName(), System.currentTimeMillis()));
+        authority.get().requireMayChange(key);
+        long now = System.currentTimeMillis();
+        if (key.isManagerOnly()) {
+            trusted = trusted.set(key, value, network.localName(), now);
+            fileUpToDate = false;
+        }
+        store(list().set(key, value, network.localName(), now));
         requireChanged(list().setting(key).orElseThrow().value().equals(value));
     }
 
     /** Sets a default value. Its timestamp is 0, so every {@link #set} on any host overrides it. */
     synchronized void setIfAbsent(SettingKey key, String value) {
-        if (list().setting(key).isEmpty()) {
+        if (key.isManagerOnly() && trusted.setting(key).isEmpty()) {
+            trusted = trusted.set(key, value, network.localName(), 0);
+            fileUpToDate = false;
+            store(list(), /* shouldAnnounce= */ false);
+        } else if (list().setting(key).isEmpty()) {
             store(list().set(key, value, network.localName(), 0), /* shouldAnnounce= */ false);
         }
     }
@@ -460,15 +502,35 @@ public final class Membership {
     }
 
     /** Saves and publishes a list. If saving fails the list is still used, because VRRP advertisements depend on it. */
-    private void store(MemberList next, boolean shouldAnnounce) {
+    private void store(MemberList candidate, boolean shouldAnnounce) {
         MemberList before = list();
-        if (closed || (fileUpToDate && next.equals(before))) {
+        MemberList trustedBefore = trusted;
+        MemberList next = verifySettings(candidate);
+        if (closed || (fileUpToDate && next.equals(before) && trusted.equals(trustedBefore))) {
             return;
         }
         logChanges(before, next);
-        fileUpToDate = stateDirectory.get().trySave(FILE, new SavedState(listTokenIds, retiredTokenIds, vips, next));
+        fileUpToDate =
+                stateDirectory.get().trySave(FILE, new SavedState(listTokenIds, retiredTokenIds, vips, next, trusted));
         list = next;
         listener.accept(new Change(before, next, shouldAnnounce, runningAgents()));
+    }
+
+    /**
+     * Replaces the settings that this host does not accept with the {@link #trusted} ones, and updates those. This runs
+     * every few seconds, so a promoted worker drops what it could not check before, and a manager signs its settings
+     * again after the join token was rotated.
+     */
+    private MemberList verifySettings(MemberList candidate) {
+        SettingAuthority current = authority.get();
+        trusted = trusted.withSettings(
+                trusted.settings().stream().map(current::sign).toList());
+        MemberList verified = candidate.filterSettings(current::accepts).merge(trusted);
+        if (current.tokens().isPresent()) {
+            trusted = trusted.withSettings(verified.settings())
+                    .filterSettings(setting -> setting.key().isManagerOnly());
+        }
+        return verified;
     }
 
     private static void logChanges(MemberList before, MemberList next) {

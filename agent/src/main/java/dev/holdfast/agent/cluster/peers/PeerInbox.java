@@ -6,6 +6,7 @@ import dev.holdfast.peer.PeerRefusal;
 import dev.holdfast.peer.RefusalLog.RefusalCounters;
 import dev.holdfast.swarm.api.PeerRequestHandler;
 import dev.holdfast.swarm.core.finding.FindingCode;
+import dev.holdfast.swarm.core.peer.ClusterSetting;
 import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.peer.MemberList;
 import dev.holdfast.swarm.core.peer.PeerReply;
@@ -154,6 +155,16 @@ final class PeerInbox {
      * @param tokenIds hashes of the cluster tokens under which the list was written; see {@link PeerRequest.Members}
      */
     void merge(String from, MemberList remoteList, Set<String> tokenIds) {
+        for (ClusterSetting rejected : membership.findUnprovenChanges(from, remoteList)) {
+            PeerRefusal reason = PeerRefusal.NO_MANAGER_PROOF;
+            counters.increment(reason);
+            LOG.warn(
+                    "Peers: rejected the {} from {}: {} ({})",
+                    rejected.key().label(),
+                    from,
+                    reason.text(),
+                    reason.label());
+        }
         MemberList before = membership.list();
         MemberList after = membership.merge(from, remoteList, tokenIds);
         if (!after.equals(before)) {

@@ -59,10 +59,10 @@ public final class ChangeNotices {
                             .and(SECURITY_ADVICE));
         }
         changedSettings(change)
-                // Initial values have generation 0. Learning the cluster's initial alert URL is not a change, but an
-                // initial policy is, because it replaces the default on the hosts that are already running.
-                .filter(setting -> setting.generation() > 0
-                        || setting.key() == SettingKey.POLICY
+                // Initial values have generation 0. Learning one is not a change, and neither is a new manager's first
+                // sight of a manager-only setting, which it only accepts once it has the join token.
+                .filter(setting -> (setting.generation() > 0 && !setting.key().isManagerOnly())
+                        || setting.setBy().equals(localName(change))
                         || change.before().setting(setting.key()).isPresent())
                 .forEach(setting ->
                         notices.put("set/" + setting.key().label() + "/" + setting.generation(), describe(setting)));

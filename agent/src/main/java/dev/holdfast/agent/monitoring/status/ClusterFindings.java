@@ -278,10 +278,10 @@ public final class ClusterFindings {
                         && (hostsDisagree || host.getValue().overridesCluster()))
                 .map(Map.Entry::getKey)
                 .toList();
+        String values = hostsByValue.entrySet().stream()
+                .map(entry -> entry.getKey() + " on " + TextFormat.joinWithAnd(entry.getValue()))
+                .collect(Collectors.joining("; "));
         if (!overridingHosts.isEmpty()) {
-            String values = hostsByValue.entrySet().stream()
-                    .map(entry -> entry.getKey() + " on " + TextFormat.joinWithAnd(entry.getValue()))
-                    .collect(Collectors.joining("; "));
             add(
                     FindingCode.SETTING_DIFFERS,
                     key.label(),
@@ -290,6 +290,13 @@ public final class ClusterFindings {
                     "The value is " + values + ".",
                     "Remove " + key.path() + " from the file on " + TextFormat.joinWithAnd(overridingHosts)
                             + ", and run sudo holdfast reload there. The value from holdfast set then applies to all hosts.");
+        } else if (hostsDisagree && key.isManagerOnly()) {
+            add(
+                    FindingCode.SETTING_DIFFERS,
+                    key.label(),
+                    "The hosts disagree about the " + key.label(),
+                    "The value is " + values + ".",
+                    "Run sudo holdfast set " + key.label() + " VALUE on a manager.");
         }
     }
 

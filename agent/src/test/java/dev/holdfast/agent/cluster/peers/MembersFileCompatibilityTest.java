@@ -26,7 +26,7 @@ class MembersFileCompatibilityTest {
 
     @Test
     void writesAndReadsGoldenFile(@TempDir Path writerDir, @TempDir Path readerDir) throws IOException {
-        Membership writer = new Membership(() -> StateDirectory.in(writerDir));
+        Membership writer = new Membership(() -> StateDirectory.in(writerDir), () -> ManagerOnlySettingsTest.NO_SWARM);
         // Rotate the token, so that the file also lists a retired one.
         writer.open(cluster(CURRENT_TOKEN, RETIRED_TOKEN));
         writer.open(cluster(CURRENT_TOKEN));
@@ -35,7 +35,7 @@ class MembersFileCompatibilityTest {
         GOLDEN.assertMatches(Files.readString(writerDir.resolve(FILE_NAME)));
 
         Files.writeString(readerDir.resolve(FILE_NAME), GOLDEN.read());
-        Membership reader = new Membership(() -> StateDirectory.in(readerDir));
+        Membership reader = new Membership(() -> StateDirectory.in(readerDir), () -> ManagerOnlySettingsTest.NO_SWARM);
         assertThat(reader.loadFor(cluster(CURRENT_TOKEN))).isEqualTo(SampleMessages.memberList());
     }
 

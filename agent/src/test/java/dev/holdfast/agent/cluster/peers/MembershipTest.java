@@ -52,7 +52,8 @@ class MembershipTest {
     }
 
     private Membership startAgent(ClusterIdentity cluster) {
-        Membership membership = new Membership(() -> StateDirectory.in(stateDir));
+        Membership membership =
+                new Membership(() -> StateDirectory.in(stateDir), () -> ManagerOnlySettingsTest.NO_SWARM);
         membership.open(cluster);
         updateNetworkView(membership, /* connected= */ Set.of(), /* routers= */ Set.of());
         return membership;
@@ -104,7 +105,7 @@ class MembershipTest {
         startConfiguredCluster();
 
         // The agent reads the policy before it opens the peer channel.
-        assertKeepsSettings(new Membership(() -> StateDirectory.in(stateDir))
+        assertKeepsSettings(new Membership(() -> StateDirectory.in(stateDir), () -> ManagerOnlySettingsTest.NO_SWARM)
                 .loadFor(new ClusterIdentity(List.of(NEW_TOKEN), VIPS, /* seeds= */ Set.of())));
         Membership replaced = startAgent(NEW_TOKEN);
         replaced.setIfAbsent(SettingKey.ALERTS, "https://ntfy.example.org/initial-topic");

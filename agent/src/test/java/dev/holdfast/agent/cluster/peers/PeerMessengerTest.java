@@ -130,7 +130,8 @@ class PeerMessengerTest {
     }
 
     private PeerMessenger newMessenger(String name) {
-        Membership membership = new Membership(() -> StateDirectory.in(stateDir.resolve(name)));
+        Membership membership =
+                new Membership(() -> StateDirectory.in(stateDir.resolve(name)), () -> ManagerOnlySettingsTest.NO_SWARM);
         boolean reachesManager = name.equals(AGENT_WITH_MANAGER_ACCESS);
         PeerRequestHandler refuseAsUnknown = (_, _) ->
                 new PeerReply.Refused(PeerRefusal.UNKNOWN_REQUEST.label(), PeerRefusal.UNKNOWN_REQUEST.text());

@@ -160,7 +160,8 @@ final class SampleMessages {
                 /* maintenance= */ true,
                 Optional.of(new Member.Absence(/* justJoined= */ true, /* sinceEpochMillis= */ 7)));
         var address = new AllowedAddress(VIRTUAL_ADDRESS, /* routerId= */ 100, /* generation= */ 1);
-        var setting = new ClusterSetting(SettingKey.POLICY, "guarded", /* generation= */ 5, /* setBy= */ "cube01");
+        var setting = new ClusterSetting(
+                SettingKey.POLICY, "guarded", /* generation= */ 5, /* setBy= */ "cube01", Optional.of("proof"));
         return new MemberList(List.of(member), MemberList.Signing.REQUIRED, List.of(address), List.of(setting));
     }
 

@@ -7,20 +7,36 @@ import dev.holdfast.agent.monitoring.history.Description;
 import dev.holdfast.swarm.core.peer.MemberList;
 import dev.holdfast.swarm.core.peer.SettingKey;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class ChangeNoticesTest {
 
     @Test
-    void announcesTheInitialPolicyOfAJoiningHostButNotItsInitialAlertUrl() {
-        MemberList initialValues = MemberList.EMPTY
-                .set(SettingKey.POLICY, "observe", "b", 0)
+    void doesNotAnnounceWhatANewHostLearns() {
+        MemberList learned = MemberList.EMPTY
+                .set(SettingKey.POLICY, "observe", "b", 1_000)
                 .set(SettingKey.ALERTS, "https://example.com/hook", "b", 0);
-        var change = new Membership.Change(MemberList.EMPTY, initialValues, /* shouldAnnounce= */ true, List.of("a"));
+        var change = new Membership.Change(MemberList.EMPTY, learned, /* shouldAnnounce= */ true, List.of("a"));
 
-        assertThat(ChangeNotices.noticesByKey(change).values())
+        assertThat(ChangeNotices.noticesByKey(change)).isEmpty();
+    }
+
+    @Test
+    void announcesTheFirstPolicyOnTheHostThatSetItAndLaterOnesEverywhere() {
+        MemberList first = MemberList.EMPTY.set(SettingKey.POLICY, "manual", "a", 1_000);
+        MemberList second = first.set(SettingKey.POLICY, "observe", "b", 2_000);
+
+        assertThat(Stream.of(
+                                new Membership.Change(
+                                        MemberList.EMPTY, first, /* shouldAnnounce= */ true, List.of("a")),
+                                new Membership.Change(first, second, /* shouldAnnounce= */ true, List.of("a")))
+                        .flatMap(change -> ChangeNotices.noticesByKey(change).values().stream()))
                 .map(Description::text)
-                .containsExactly("The self-healing policy is now observe. The change was made on b."
-                        + " If you did not expect this, rotate the cluster token.");
+                .containsExactly(
+                        "The self-healing policy is now manual. The change was made on a."
+                                + " If you did not expect this, rotate the cluster token.",
+                        "The self-healing policy is now observe. The change was made on b."
+                                + " If you did not expect this, rotate the cluster token.");
     }
 }

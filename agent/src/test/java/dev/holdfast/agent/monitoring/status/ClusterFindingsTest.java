@@ -133,6 +133,23 @@ class ClusterFindingsTest {
         assertThat(codes(Reports.cluster(hosts, NOW))).isEqualTo(expectedCodes);
     }
 
+    @ParameterizedTest
+    @CsvSource({"manual, ''", "guarded, setting-differs"})
+    void reportsHostsThatUseDifferentPoliciesWithoutAnOverride(String policyOnB, String expectedCodes) {
+        ObjectNode hosts = cluster(withPolicy("manual", master("a", 100)), withPolicy(policyOnB, backup("b", 90)));
+
+        assertThat(codes(Reports.cluster(hosts, NOW))).isEqualTo(expectedCodes);
+    }
+
+    private static ObjectNode withPolicy(String policy, ObjectNode agent) {
+        agent.withObject("/status/settings/0")
+                .put("key", "policy")
+                .put("value", policy)
+                .put("inFile", false)
+                .put("overridesCluster", false);
+        return agent;
+    }
+
     @Test
     void doesNotMistakeTheServicePenaltyForAConfiguredWeight() {
         ObjectNode cluster = cluster(backup("a", 100), master("b", 90));

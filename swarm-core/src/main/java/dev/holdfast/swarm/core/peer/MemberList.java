@@ -8,6 +8,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.BinaryOperator;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -89,6 +90,16 @@ public record MemberList(
                 List.of(), signing, List.of(), List.of(new ClusterSetting(key, value, generation, host))));
     }
 
+    /** Returns a copy that has only the settings that pass the test. */
+    public MemberList filterSettings(Predicate<ClusterSetting> test) {
+        return withSettings(settings.stream().filter(test).toList());
+    }
+
+    /** Returns a copy that has these settings instead of its own. */
+    public MemberList withSettings(List<ClusterSetting> replacements) {
+        return new MemberList(entries, signing, addresses, replacements);
+    }
+
     /** Adds one without overflowing, because another host may have sent any number. */
     private static long increment(long counter) {
         return counter == Long.MAX_VALUE ? counter : counter + 1;
@@ -125,13 +136,15 @@ public record MemberList(
      *
      * <p>A setting's generation is normally the time of the change in milliseconds. Dividing it by 1000 ensures that
      * any change made under the new token wins, even over a setting that was forged with a leaked token. The old
-     * settings keep their order across hosts, and still win over the initial values, which have generation 0.
+     * settings keep their order across hosts, and still win over the initial values, which have generation 0. A
+     * signed setting keeps its generation, because an earlier signed version could otherwise be replayed over it.
      */
     public MemberList carryOver(long epochMillis) {
         MemberList reset = resetTo(Set.of(), epochMillis);
         List<ClusterSetting> demoted = reset.settings.stream()
-                .map(old ->
-                        new ClusterSetting(old.key(), old.value(), Math.ceilDiv(old.generation(), 1000), old.setBy()))
+                .map(old -> old.proof().isPresent()
+                        ? old
+                        : new ClusterSetting(old.key(), old.value(), Math.ceilDiv(old.generation(), 1000), old.setBy()))
                 .toList();
         return new MemberList(List.of(), Signing.OFF, reset.addresses, demoted);
     }

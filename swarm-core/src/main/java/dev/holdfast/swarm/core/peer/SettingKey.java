@@ -4,9 +4,9 @@ import dev.holdfast.swarm.core.reason.LabeledEnum;
 import java.util.List;
 
 /**
- * The settings that {@code holdfast set} can change for the whole cluster. Every host with the cluster token can change
- * them, so no setting here may ever name a command or a file. Otherwise, the token would allow running code on all
- * hosts.
+ * The settings that {@code holdfast set} can change for the whole cluster. Workers cannot verify who changed
+ * them, so no setting here may ever name a command or a file. Otherwise, the cluster token would allow running code on
+ * other hosts.
  */
 public enum SettingKey implements LabeledEnum {
     POLICY("swarm.heal.policy"),
@@ -25,6 +25,11 @@ public enum SettingKey implements LabeledEnum {
 
     SettingKey(String path) {
         this.path = path;
+    }
+
+    /** Returns whether only a Swarm manager may change this setting, because it decides about forced recoveries. */
+    public boolean isManagerOnly() {
+        return this == POLICY || this == WITNESSES;
     }
 
     /** Returns the key in a host's configuration file that overrides this setting. */

@@ -69,7 +69,9 @@ public final class BackgroundPolling {
             // autolock, the tokens are never saved, because a stolen disk must not give access to the Swarm.
             Query<Boolean> syncTokens = new Query.SyncJoinTokens(world.hasLeader() && !autolock);
             boolean tokensSynced = world.result(syncTokens).orElse(false);
-            requests.add(new PollRequest(syncTokens, tokensSynced ? IDLE_INTERVAL : NORMAL_INTERVAL));
+            // Docker has no event for a rotation, and managers reject each other's settings until all have noticed it.
+            Duration settled = world.hasLeader() ? SLOW_INTERVAL : IDLE_INTERVAL;
+            requests.add(new PollRequest(syncTokens, tokensSynced ? settled : NORMAL_INTERVAL));
         }
         if (Outcomes.isUnknown(Action.RESTART_DOCKER, world) || Outcomes.isUnknown(Action.FORCE, world)) {
             requests.add(new PollRequest(new Query.InspectDaemon(), FAST_INTERVAL));
