@@ -171,7 +171,7 @@ class SwitchFromKeepalivedTest {
     /** Installs the package and returns what init said. script(1) gives it a terminal. */
     private static String init(Debian host) throws IOException {
         DebianPackageTest.install(host, deb);
-        String output = host.run("sh", "-c", "printf '\\n\\n' | script -qec 'holdfast init' /dev/null")
+        String output = host.run("sh", "-c", "printf '\\n\\n\\n' | script -qec 'holdfast init' /dev/null")
                 .orThrow()
                 .out();
         assertThat(host.property("keepalived", "UnitFileState")).as(output).isEqualTo("disabled");

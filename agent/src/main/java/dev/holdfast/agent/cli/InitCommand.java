@@ -18,7 +18,6 @@ import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.keepalived.KeepalivedImporter;
 import dev.holdfast.peer.ClusterSecret;
-import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.config.SwarmConfig;
 import dev.holdfast.swarm.host.DefaultGateway;
 import dev.holdfast.vrrp.engine.status.EngineException;
@@ -122,8 +121,6 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
             return ExitCode.USAGE;
         }
         try {
-            PolicyChoice policy = new PolicyChoice(EffectiveSettings.parsePolicy(
-                    parsed.matchedOptionValue("--policy", RecoveryPolicy.GUARDED.label())));
             boolean hasExistingConfig = !file.equals(STDOUT) && ConfigDraft.hasSettings(file);
             boolean force = parsed.hasMatchedOption("--force");
             if (hasExistingConfig && !force) {
@@ -132,7 +129,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
             }
             boolean canImport = !parsed.hasMatchedOption("--vip") && Files.isReadable(keepalivedConf);
             if (canImport && confirm(parsed, "Import " + keepalivedConf + "?", /* defaultAnswer= */ true)) {
-                return importKeepalived(parsed, policy, file);
+                return importKeepalived(parsed, file);
             }
 
             if (!parsed.hasMatchedOption("--vip") && !canImport) {
@@ -148,7 +145,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
             // a VIP conflict.
             boolean allowAddressConflict = force && !hasExistingConfig;
             InitWizard.VipLocation location = wizard.chooseVip(allowAddressConflict);
-            return createConfiguration(parsed, wizard, location, policy, file);
+            return createConfiguration(parsed, wizard, location, file);
         } catch (IllegalArgumentException e) {
             throw new ParameterException(parsed.commandSpec().commandLine(), String.valueOf(e.getMessage()), e);
         } catch (InitRefusedException | EngineException e) {
@@ -174,7 +171,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
     }
 
     /** Imports the keepalived.conf, writes the result, and offers to switch the services. */
-    private ExitCode importKeepalived(ParseResult parsed, PolicyChoice policy, Path file)
+    private ExitCode importKeepalived(ParseResult parsed, Path file)
             throws ConfigException, IOException, InterruptedException {
         KeepalivedImporter.ImportResult imported = KeepalivedImporter.importForThisHost(keepalivedConf);
         output.printWarnings(imported.warnings());
@@ -187,6 +184,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
         }
         Optional<URI> alertUrl =
                 EffectiveSettings.parseSharedAlertUrl(parsed.matchedOptionValue("--alerts", EffectiveSettings.OFF));
+        PolicyChoice policy = new InitWizard(output, parsed, HostSurvey.collectWithoutDocker()).choosePolicy();
         checkAndWrite(
                 createDraft(parsed, file, imported.hocon(), alertUrl),
                 policy,
@@ -238,11 +236,12 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
 
     /** Writes a new configuration, offers to start the service, and prints the steps for the other hosts. */
     private ExitCode createConfiguration(
-            ParseResult parsed, InitWizard wizard, InitWizard.VipLocation location, PolicyChoice policy, Path file)
+            ParseResult parsed, InitWizard wizard, InitWizard.VipLocation location, Path file)
             throws ConfigException, IOException, InitRefusedException, InterruptedException {
         InitConfigFile configFile = wizard.collectSettings(location);
         String address = location.vip().address().toString();
         Optional<URI> alerts = wizard.chooseAlertUrl();
+        PolicyChoice policy = wizard.choosePolicy();
         ConfigDraft draft = createDraft(parsed, file, HostCommands.adapt(configFile.text()), alerts);
         boolean joinsExistingRouter = location.master().isPresent();
         String nextSteps;

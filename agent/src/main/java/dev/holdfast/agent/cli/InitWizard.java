@@ -2,12 +2,15 @@ package dev.holdfast.agent.cli;
 
 import dev.holdfast.agent.cli.init.InitConfigFile;
 import dev.holdfast.agent.cli.init.InitDefaults;
+import dev.holdfast.agent.cli.init.PolicyChoice;
 import dev.holdfast.agent.cluster.survey.HostSurvey;
 import dev.holdfast.agent.cluster.survey.InitRefusedException;
 import dev.holdfast.agent.cluster.survey.InitRefusedException.InitRefusal;
 import dev.holdfast.agent.cluster.survey.VipScan;
+import dev.holdfast.agent.runtime.text.HostCommands;
 import dev.holdfast.config.loader.ConfigHostChecks.Host;
 import dev.holdfast.config.loader.EffectiveSettings;
+import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.host.DefaultGateway;
 import dev.holdfast.vrrp.engine.advertisement.ObservedAdvertisement;
 import dev.holdfast.vrrp.engine.host.InterfaceInfo;
@@ -131,6 +134,19 @@ record InitWizard(Output output, ParseResult parsed, HostSurvey host) {
                 "URL for notifications, such as https://ntfy.sh/YOUR-SECRET-TOPIC",
                 Optional.of(EffectiveSettings.OFF),
                 EffectiveSettings::parseSharedAlertUrl);
+    }
+
+    /** Returns the cluster's initial policy. A prompt is preceded by the trade-off. */
+    PolicyChoice choosePolicy() {
+        if (isInteractive() && !parsed.hasMatchedOption("--policy")) {
+            output.err().print(HostCommands.adapt(PolicyChoice.TRADE_OFF));
+            output.err().flush();
+        }
+        return new PolicyChoice(optionOrPrompt(
+                "--policy",
+                "Recovery policy (guarded, manual, or observe to only report problems)",
+                Optional.of(RecoveryPolicy.GUARDED.label()),
+                EffectiveSettings::parsePolicy));
     }
 
     private VipAddress chooseAddress() {

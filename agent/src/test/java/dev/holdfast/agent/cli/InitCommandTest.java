@@ -186,9 +186,9 @@ class InitCommandTest {
         assertThat(calls).endsWith("disable --now holdfast", "enable keepalived", "start keepalived");
     }
 
-    /** Returns a terminal that accepts the default answer, yes, to the offer to import the keepalived.conf. */
+    /** Returns a terminal that accepts the default answer, yes, to the offer to import the keepalived.conf, and the default policy. */
     private static Terminal acceptingImport() {
-        return new ScriptedTerminal("");
+        return new ScriptedTerminal("", "");
     }
 
     private ExitCode init(Terminal terminal, Path keepalived, Path file, String... options) {
@@ -214,11 +214,32 @@ class InitCommandTest {
         assertThat(config.local().overridden()).isEmpty();
     }
 
+    @ParameterizedTest
+    @CsvSource({"'', GUARDED", "manual, MANUAL", "observe, OBSERVE"})
+    void explainsTheTradeOffAndAsksForThePolicyUntilItIsValid(String answer, RecoveryPolicy expected) throws Exception {
+        Path keepalived = Files.writeString(directory.resolve("keepalived.conf"), KEEPALIVED);
+        Path file = directory.resolve("holdfast.conf");
+        ScriptedTerminal terminal = new ScriptedTerminal("yes", "brave", answer);
+
+        assertThat(init(terminal, keepalived, file)).isEqualTo(ExitCode.DONE);
+
+        String question = "Recovery policy (guarded, manual, or observe to only report problems) [guarded]: ";
+        assertThat(terminal.questions()).containsSequence(question, question);
+        assertThat(err.toString()).contains("""
+                With the guarded policy, Holdfast recovers a lost Swarm quorum automatically, but a network partition can look like a power failure and cause split-brain.
+                The manual policy avoids that risk, but the Swarm then stays without a leader until the managers return or you run sudo holdfast heal now.
+                the policy must be guarded, manual or observe
+                """);
+        assertThat(ConfigLoader.loadForCheck(file).config().swarm().heal().policy())
+                .isEqualTo(expected);
+    }
+
     @Test
-    void rejectsUnknownPolicyBeforeWritingAnything() {
+    void rejectsUnknownPolicyBeforeWritingAnything() throws Exception {
+        Path keepalived = Files.writeString(directory.resolve("keepalived.conf"), KEEPALIVED);
         Path file = directory.resolve("holdfast.conf");
 
-        assertThatThrownBy(() -> init(acceptingImport(), directory.resolve("none"), file, "--policy", "brave"))
+        assertThatThrownBy(() -> init(acceptingImport(), keepalived, file, "--policy", "brave"))
                 .hasMessage("the policy must be guarded, manual or observe");
         assertThat(file).doesNotExist();
     }

@@ -11,6 +11,12 @@ import java.util.Optional;
  * a later {@code holdfast set policy}.
  */
 public record PolicyChoice(RecoveryPolicy policy) {
+    /** The explanation that precedes the prompt for the policy. */
+    public static final String TRADE_OFF = """
+            With the guarded policy, Holdfast recovers a lost Swarm quorum automatically, but a network partition can look like a power failure and cause split-brain.
+            The manual policy avoids that risk, but the Swarm then stays without a leader until the managers return or you run sudo holdfast heal now.
+            """;
+
     private static final String KEY = "swarm.heal.initial-policy";
 
     private static final String NO_WITNESS = """
