@@ -72,7 +72,6 @@ public record VrrpConfig(
                 linkDelays);
     }
 
-
     private long advertisementsPerSecond() {
         return instances.stream()
                 .mapToLong(instance ->

@@ -8,14 +8,13 @@ import dev.holdfast.config.loader.LoadedConfig;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.keepalived.ConfigLoader;
+import dev.holdfast.swarm.core.finding.Definition.Trait;
 import dev.holdfast.swarm.core.finding.Finding;
-import dev.holdfast.swarm.core.finding.FindingCode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
 import picocli.CommandLine.ParameterException;
@@ -30,12 +29,6 @@ import picocli.CommandLine.ParseResult;
  */
 record CheckCommand(Output output) implements Subcommand {
     private static final String STRICT = "--strict";
-    /** The findings which mean that the running cluster might not survive the failure of a host. */
-    private static final Set<FindingCode> REDUNDANCY_RISKS = Set.of(
-            FindingCode.NO_FAULT_TOLERANCE,
-            FindingCode.NO_FAILOVER_TARGET,
-            FindingCode.WEIGHT_TOO_SMALL,
-            FindingCode.RECOVERY_BLOCKED);
 
     @Override
     public CommandSpec spec() {
@@ -128,7 +121,7 @@ record CheckCommand(Output output) implements Subcommand {
                 return List.of();
             }
             return cluster.findings()
-                    .filter(finding -> REDUNDANCY_RISKS.contains(finding.code()))
+                    .filter(finding -> finding.is(Trait.THREATENS_REDUNDANCY))
                     .toList();
         } catch (ControlException | IOException e) {
             return List.of();

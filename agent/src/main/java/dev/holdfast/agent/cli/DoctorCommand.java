@@ -4,6 +4,7 @@ import dev.holdfast.agent.api.control.ControlClient;
 import dev.holdfast.agent.cli.doctor.Doctor;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
 import dev.holdfast.agent.runtime.ControlException;
+import dev.holdfast.agent.runtime.text.HostCommands;
 import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.keepalived.ConfigLoader;
@@ -49,7 +50,7 @@ record DoctorCommand(Output output) implements Subcommand {
         if (parsed.hasMatchedOption("--json")) {
             output.printJson(result);
         } else {
-            output.printText(format(result, cluster, parsed.hasMatchedOption("--verbose")));
+            output.printAdaptedText(format(result, cluster, parsed.hasMatchedOption("--verbose")));
         }
         return result.findings().stream().anyMatch(Finding::isProblem) ? ExitCode.FAILED : ExitCode.DONE;
     }
@@ -93,12 +94,7 @@ record DoctorCommand(Output output) implements Subcommand {
     }
 
     private static Doctor.Result withAgentNotRunning(Doctor.Result result, Path file) {
-        Finding stopped = new Finding(
-                FindingCode.AGENT_NOT_RUNNING,
-                file.toString(),
-                "The agent is not running",
-                "This host cannot own a VIP or recover the Swarm.",
-                ControlClient.START_COMMAND);
+        Finding stopped = Finding.of(FindingCode.AGENT_NOT_RUNNING, file.toString());
         return new Doctor.Result(
                 result.checks() + 1,
                 Stream.concat(Stream.of(stopped), result.findings().stream()).toList(),
@@ -126,7 +122,7 @@ record DoctorCommand(Output output) implements Subcommand {
 
     private static String format(Doctor.Result result, Optional<ClusterReport> cluster, boolean verbose) {
         StringBuilder text = new StringBuilder();
-        text.append(TextFormat.findings(result.findings()));
+
         if (result.findings().stream().anyMatch(Finding::isProblem)) {
             text.append("Most of these commands must be run as root, for example after sudo -i.\n");
         } else {
@@ -154,7 +150,7 @@ record DoctorCommand(Output output) implements Subcommand {
             result.skippedChecks()
                     .forEach(check -> text.append("Skipped: ").append(check).append('\n'));
         }
-        return text.toString();
+        return TextFormat.findings(result.findings()) + HostCommands.adapt(text.toString());
     }
 
     /**

@@ -5,7 +5,6 @@ import dev.holdfast.agent.api.control.ControlClient;
 import dev.holdfast.agent.api.control.ControlServer;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
 import dev.holdfast.agent.runtime.ControlException;
-import dev.holdfast.swarm.core.finding.Advice;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import java.time.Duration;
 import java.util.List;
@@ -46,7 +45,7 @@ record ForgetCommand(Output output) implements Subcommand {
         String removal = findSwarmNode(host, cluster)
                 .map(node -> node + " is still a Swarm node, and can remain one without Holdfast.\n"
                         + "If you are retiring it permanently, run these commands on a manager" + when + ":\n"
-                        + String.join("\n", Advice.removeNode(node)).indent(4))
+                        + "    sudo docker node demote " + node + "\n    sudo docker node rm --force " + node + "\n")
                 .orElse("");
         String services = cluster.has(FindingCode.DATA_HOST_UNAVAILABLE)
                 ? "Some services are down because the host with their data is unavailable."

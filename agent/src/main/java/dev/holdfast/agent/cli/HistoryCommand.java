@@ -4,6 +4,7 @@ import dev.holdfast.agent.api.commands.ControlCommands;
 import dev.holdfast.agent.api.control.ControlClient;
 import dev.holdfast.agent.monitoring.history.Event;
 import dev.holdfast.agent.runtime.ControlException;
+import dev.holdfast.agent.runtime.text.HostCommands;
 import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.swarm.core.finding.Finding;
 import java.time.Duration;
@@ -37,13 +38,13 @@ record HistoryCommand(Output output) implements Subcommand {
         if (parsed.hasMatchedOption("--json")) {
             output.printJson(history);
         } else {
-            output.printText(format(history, ZoneId.systemDefault()));
+            output.printAdaptedText(format(history, ZoneId.systemDefault()));
         }
         return ExitCode.DONE;
     }
 
     static String format(ControlCommands.HistoryResponse history, ZoneId zone) {
-        return formatEvents(history.events(), zone)
+        return HostCommands.adapt(formatEvents(history.events(), zone))
                 + TextFormat.prefixIfPresent(
                         "\nStill open:\n",
                         TextFormat.foldedFindings(history.problems().stream()

@@ -86,13 +86,18 @@ record Output(PrintWriter out, PrintWriter err, Terminal terminal) {
 
     /** Prints indented JSON. */
     void printJson(Object value) {
-        out().println(JsonCodec.writeIndented(value));
+        out().print(JsonCodec.writeIndented(value) + "\n");
     }
 
     /** Prints text, with colors if the terminal supports them. */
     void printText(String text) {
+        printAdaptedText(HostCommands.adapt(text));
+    }
+
+    /** Like {@link #printText}, for text that already has each command in the form for the host that it is meant for. */
+    void printAdaptedText(String text) {
         // Filter first, and then bypass out(), whose filter would also replace the escape sequences of the colors.
-        String plain = Printable.lines(HostCommands.adapt(text));
+        String plain = Printable.lines(text);
         out.print(terminal.hasColors() ? Colors.paint(plain) : plain);
     }
 

@@ -6,6 +6,7 @@ import dev.holdfast.agent.monitoring.status.ClusterReport;
 import dev.holdfast.agent.monitoring.status.HostReport;
 import dev.holdfast.agent.monitoring.status.HostStatusText;
 import dev.holdfast.agent.runtime.ControlException;
+import dev.holdfast.agent.runtime.text.HostCommands;
 import dev.holdfast.swarm.core.finding.Finding;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -63,7 +64,7 @@ record StatusCommand(Output output) implements Subcommand {
             hasError = printJson(parsed);
         } else {
             StatusText status = fetchText(parsed);
-            output.printText(status.text());
+            output.printAdaptedText(status.text());
             hasError = status.hasError();
         }
         return hasError && parsed.hasMatchedOption("--check") ? ExitCode.FAILED : ExitCode.DONE;
@@ -84,10 +85,10 @@ record StatusCommand(Output output) implements Subcommand {
                 text = fetchText(parsed).text();
             } catch (ControlException e) {
                 // The agent may be restarting.
-                text = "holdfast: " + e.getMessage() + "\n";
+                text = HostCommands.adapt("holdfast: " + e.getMessage() + "\n");
             }
             output.clearScreen();
-            output.printText(text);
+            output.printAdaptedText(text);
             output.out().flush();
             keepWatching = output.terminal().sleep(REFRESH_INTERVAL);
         }

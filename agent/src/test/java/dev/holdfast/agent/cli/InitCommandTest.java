@@ -7,7 +7,6 @@ import dev.holdfast.agent.cli.init.PolicyChoice;
 import dev.holdfast.agent.monitoring.status.HostFindings;
 import dev.holdfast.agent.runtime.DefaultPaths;
 import dev.holdfast.config.HoldfastConfig;
-import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.keepalived.ConfigLoader;
 import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.finding.FindingCode;
@@ -154,8 +153,8 @@ class InitCommandTest {
         assertThat(file).doesNotExist();
         assertThat(check.run(new CommandLine(check.spec()).parseArgs(keepalived.toString())))
                 .isEqualTo(ExitCode.CONFIGURATION);
-        assertThat(HostFindings.ofWarnings(
-                        ConfigLoader.loadForCheck(keepalived).warningsOnThisHost(), "", "a", ConfigWarning::message))
+        assertThat(ConfigLoader.loadForCheck(keepalived).warningsOnThisHost().stream()
+                        .flatMap(warning -> HostFindings.ofWarning(warning, "").stream()))
                 .anyMatch(problem -> problem.code() == FindingCode.SCRIPT_USES_KEEPALIVED);
     }
 

@@ -301,8 +301,7 @@ class StatusAndHealCommandsTest {
     @Test
     void statusPrintsProblemOfSeveralHostsOnceWithRemedy() throws IOException {
         String problem = """
-                "problems": [{"code": "swarm-no-leader", "severity": "error", "subject": "swarm",
-                              "title": "the Swarm has no leader", "remedy": "holdfast doctor"}]""";
+                "problems": [{"code": "swarm-no-leader", "severity": "error", "subject": "swarm"}]""";
         JsonNode cluster = json.readTree("""
                 {"agents": [{"address": "this host", "status": {"node": "a", %1$s}}, {"address": "b", "status": {"node": "b", %1$s}}]}
                 """.formatted(problem));
@@ -310,8 +309,9 @@ class StatusAndHealCommandsTest {
         assertThat(ClusterStatusText.format(Reports.cluster(cluster, CLOCK.instant()), /* verbose= */ false, CLOCK))
                 .endsWith("""
 
-                        error: the Swarm has no leader [swarm-no-leader]
-                            holdfast doctor
+                        error: The Swarm has no leader [swarm-no-leader]
+                            Running containers are not affected, but Swarm cannot start or reschedule tasks.
+                            Check that the managers are up, and that they can reach each other on TCP port 2377.
                         """);
     }
 

@@ -6,7 +6,6 @@ import dev.holdfast.agent.monitoring.status.ClusterReport;
 import dev.holdfast.agent.monitoring.status.ClusterReport.Agent;
 import dev.holdfast.agent.monitoring.status.ReportCodec;
 import dev.holdfast.agent.runtime.schedule.Scheduler;
-import dev.holdfast.agent.runtime.text.HostCommands;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -130,7 +129,7 @@ public final class StatusPageFeed implements Feed, AutoCloseable {
         if (!page.checksum().equals(latestChecksum)) {
             latestChecksum = page.checksum();
             lastVersionNumber++;
-            latest = new Version(lastVersionNumber, HostCommands.adapt(page.json()));
+            latest = new Version(lastVersionNumber, page.json());
             notifyAll();
         }
     }

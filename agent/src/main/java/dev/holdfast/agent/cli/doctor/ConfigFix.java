@@ -19,12 +19,8 @@ record ConfigFix(Path file, boolean hocon) {
             return "printf '\\n%s\\n' '" + line + "' >> " + file + " && holdfast reload";
         }
         String keyword = key.replace('-', '_');
-        return editCommand("set " + keyword + " " + value + " in vrrp_instance " + instance);
-    }
-
-    /** Returns a command that opens the file in an editor, with the instruction as a shell comment. */
-    String editCommand(String instruction) {
-        return "sudoedit " + file + "   # " + instruction + ", then run: sudo holdfast reload";
+        return "sudoedit " + file + "   # set " + keyword + " " + value + " in vrrp_instance " + instance
+                + ", then run: sudo holdfast reload";
     }
 
     /** Quotes a name for use in a HOCON path. */

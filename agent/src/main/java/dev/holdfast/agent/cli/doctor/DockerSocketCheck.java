@@ -24,7 +24,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -59,26 +58,12 @@ record DockerSocketCheck(HoldfastConfig config, CheckResults results, Consumer<S
         if (!Files.exists(socket) && !expectsDocker()) {
             results.skip("Docker (not installed; Holdfast will monitor it once it is)");
         } else if (!Files.exists(socket)) {
-            results.addCheck(List.of(new Finding(
-                    FindingCode.DOCKER_SOCKET_MISSING,
-                    socket.toString(),
-                    "Docker's socket " + socket + " does not exist",
-                    "Holdfast cannot monitor or recover the Swarm without it.",
-                    "systemctl start docker")));
+            results.addCheck(List.of(Finding.of(FindingCode.DOCKER_SOCKET_MISSING, socket.toString())));
         } else if (!Files.isReadable(socket) || !Files.isWritable(socket)) {
-            results.addCheck(List.of(new Finding(
-                    FindingCode.DOCKER_SOCKET_INACCESSIBLE,
-                    socket.toString(),
-                    "The current user does not have permission to use " + socket,
-                    "sudo holdfast doctor   # or run usermod -aG docker"
-                            + " USER, which is equivalent to granting root access")));
+            results.addCheck(List.of(Finding.of(FindingCode.DOCKER_SOCKET_INACCESSIBLE, socket.toString())
+                    .with("permissionDenied", true)));
         } else if (!acceptsConnections(socket)) {
-            results.addCheck(List.of(new Finding(
-                    FindingCode.DOCKER_SOCKET_INACCESSIBLE,
-                    socket.toString(),
-                    "Docker is not running",
-                    "No process is listening on " + socket + ".",
-                    "systemctl start docker   # if it stops again, check journalctl -u docker and holdfast status")));
+            results.addCheck(List.of(Finding.of(FindingCode.DOCKER_SOCKET_INACCESSIBLE, socket.toString())));
         } else {
             DockerConnection docker = new DockerConnection(config.swarm().dockerHost());
             DockerWriteCheck writes = new DockerWriteCheck(docker, WRITE_CHECK_TIMEOUT);
@@ -98,13 +83,9 @@ record DockerSocketCheck(HoldfastConfig config, CheckResults results, Consumer<S
         } else if (daemon.startErrors().isEmpty()) {
             results.addCheck(List.of());
         } else {
-            results.addCheck(List.of(new Finding(
-                    FindingCode.RECOVERY_BLOCKED,
-                    Reason.DOCKER_WOULD_NOT_START.label(),
-                    "Docker on " + config.node() + " would not start again",
-                    "Cause: " + String.join("; ", daemon.startErrors())
-                            + ". Holdfast could not complete a recovery, which restarts Docker.",
-                    "Correct Docker's configuration before you restart Docker or reboot the host.")));
+            results.addCheck(List.of(Finding.of(FindingCode.RECOVERY_BLOCKED, Reason.DOCKER_WOULD_NOT_START.label())
+                    .with("host", config.node())
+                    .with("startErrors", daemon.startErrors())));
         }
     }
 
@@ -114,18 +95,15 @@ record DockerSocketCheck(HoldfastConfig config, CheckResults results, Consumer<S
         if (rejections.isEmpty()) {
             return List.of();
         }
-        String sections =
-                rejections.keySet().stream().map(DockerWriteCheck.Section::path).collect(Collectors.joining(", "));
-        Finding finding = new Finding(
-                FindingCode.DOCKER_SOCKET_RESTRICTED,
-                socket.toString(),
-                "Docker's socket rejects changes",
-                "A socket proxy or an authorization plugin blocks POST requests to " + sections + " ("
-                        + rejections.values().iterator().next()
-                        + "). Holdfast needs them to recover the Swarm and to protect stateful services.",
-                OwnContainer.exists()
-                        ? "Recreate the container with Docker's own socket: -v /var/run/docker.sock:/var/run/docker.sock"
-                        : "Set swarm.docker-host to Docker's own socket, or allow these requests in the proxy or plugin.");
+
+        Finding finding = Finding.of(FindingCode.DOCKER_SOCKET_RESTRICTED, socket.toString())
+                .with(
+                        "paths",
+                        rejections.keySet().stream()
+                                .map(DockerWriteCheck.Section::path)
+                                .toList())
+                .with("error", rejections.values().iterator().next())
+                .with("inContainer", OwnContainer.exists());
         // A read-only socket is a reasonable choice for an agent that only observes.
         return List.of(policy.repairsAutomatically() ? finding : finding.asNote());
     }

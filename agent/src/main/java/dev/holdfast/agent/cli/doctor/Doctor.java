@@ -80,16 +80,13 @@ public final class Doctor {
 
     /** Returns the result for a host that has no configuration file. */
     public static Result missingConfigResult(Path file) {
-        Path keepalived = DefaultPaths.KEEPALIVED_CONF;
-        String remedy = Files.exists(keepalived)
-                ? "holdfast init   # imports " + keepalived
-                : "holdfast init   # creates the file interactively";
-        Finding missing = new Finding(
-                FindingCode.CONFIGURATION_MISSING,
-                file.toString(),
-                "The configuration file " + file + " does not exist",
-                "If you keep it somewhere else, pass its path with -c.",
-                remedy);
+
+        Finding missing = Finding.of(FindingCode.CONFIGURATION_MISSING, file.toString())
+                .with(
+                        "keepalivedFile",
+                        Optional.of(DefaultPaths.KEEPALIVED_CONF)
+                                .filter(Files::exists)
+                                .map(Path::toString));
         return new Result(/* checks= */ 1, List.of(missing), List.of(), List.of(), List.of());
     }
 
@@ -216,8 +213,11 @@ public final class Doctor {
                 .filter(warning -> warning.reason() != ConfigWarning.WarningReason.INTERFACE_MISSING
                         && warning.reason() != ConfigWarning.WarningReason.INTERFACE_IS_PORT)
                 .toList();
-        List<Finding> problems =
-                HostFindings.ofWarnings(warnings, fix.file().toString(), config.node(), ConfigWarning::message);
+        List<Finding> problems = warnings.stream()
+                .flatMap(warning -> HostFindings.ofWarning(warning, fix.file().toString())
+                        .map(finding -> finding.with("host", config.node()).with("message", warning.message()))
+                        .stream())
+                .toList();
         results.addCheck(problems);
         // The remaining warnings are too minor to be findings, so they are only mentioned.
         if (warnings.size() > problems.size()) {
@@ -229,11 +229,7 @@ public final class Doctor {
         boolean hasPassword =
                 config.vrrp().specs().stream().anyMatch(spec -> spec.authentication() instanceof Authentication.Pass);
         if (hasPassword && HostInspector.hasAnyPermission(file, WORLD_READABLE)) {
-            results.addCheck(List.of(new Finding(
-                    FindingCode.PASSWORD_READABLE,
-                    file.toString(),
-                    file + " contains a password, but is readable by all users",
-                    "chmod o= " + file)));
+            results.addCheck(List.of(Finding.of(FindingCode.PASSWORD_READABLE, file.toString())));
         } else {
             // A check without findings still counts toward the number of checks that ran.
             results.addCheck(List.of());

@@ -49,30 +49,27 @@ final class FirewallAdvice {
      * because the other host's firewall cannot be inspected from here.
      */
     Finding toFinding(FirewallProbes.LostPacket lost) {
-        String packets = lost.traffic().describe() + " from " + lost.from();
         // Losing only large packets on the way points to an MTU mismatch rather than to a firewall.
-        if (lost.traffic().large() && !lost.droppedBySender()) {
-            return new Finding(
-                    FindingCode.LARGE_PACKETS_LOST,
-                    lost.address(),
-                    packets + " do not reach " + lost.to() + ", but small ones do",
-                    "ip link show   # both hosts must have the same MTU, and the network between them must support it");
+        boolean isMtuMismatch = lost.traffic().large() && !lost.droppedBySender();
+        Finding finding = Finding.of(
+                        isMtuMismatch ? FindingCode.LARGE_PACKETS_LOST : FindingCode.FIREWALL_DROPS, lost.address())
+                .with("traffic", lost.traffic().describe())
+                .with("sender", lost.from())
+                .with("receiver", lost.to())
+                .with("droppedBySender", lost.droppedBySender());
+        if (isMtuMismatch) {
+            return finding;
         }
         // Unless the sender's own firewall rejected the packet, the receiver's firewall is the suspect.
-        String suspect = lost.droppedBySender() ? lost.from() : lost.to();
         boolean otherHostIsSender = lost.inbound();
         boolean suspectIsOtherHost = lost.droppedBySender() ? otherHostIsSender : !otherHostIsSender;
-        String remedy = suspectIsOtherHost
-                ? "sudo holdfast doctor   # run this on " + suspect + " to get the command for its firewall"
-                : commandsToAllow(lost.traffic(), lost.address(), lost.inbound());
-        return new Finding(
-                FindingCode.FIREWALL_DROPS,
-                lost.address(),
-                packets + " do not reach " + lost.to(),
-                lost.droppedBySender()
-                        ? "An outbound firewall rule on " + suspect + " drops them."
-                        : "They are dropped by the firewall on " + suspect + " or by the network.",
-                remedy);
+        return suspectIsOtherHost
+                ? finding.with(Finding.RUN_ON, lost.droppedBySender() ? lost.from() : lost.to())
+                : finding.with(
+                        Finding.COMMANDS,
+                        commandsToAllow(lost.traffic(), lost.address(), lost.inbound())
+                                .lines()
+                                .toList());
     }
 
     /** Returns one command for each firewall chain in use, because a packet has to pass all of them. */

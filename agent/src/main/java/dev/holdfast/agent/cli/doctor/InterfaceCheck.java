@@ -14,7 +14,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
-import java.util.stream.Collectors;
 
 /** The {@link Doctor}'s checks of a VRRP instance's network interface: link, subnet, bridge or bond, and Wi-Fi. */
 final class InterfaceCheck {
@@ -35,26 +34,19 @@ final class InterfaceCheck {
         Optional<InterfaceInfo> found =
                 interfaces.stream().filter(nic -> nic.name().equals(name)).findFirst();
         if (found.isEmpty()) {
-            String available = interfaces.stream().map(InterfaceInfo::name).collect(Collectors.joining(", "));
-            return List.of(new Finding(
-                    FindingCode.INTERFACE_MISSING,
-                    name,
-                    "Interface " + name + " does not exist on this host",
-                    "The available interfaces are " + available + ".",
-                    "ip link show   # then correct the interface setting of " + spec.name()));
+
+            return List.of(Finding.of(FindingCode.INTERFACE_MISSING, name)
+                    .with("instance", spec.name())
+                    .with(
+                            "interfaces",
+                            interfaces.stream().map(InterfaceInfo::name).toList()));
         }
         InterfaceInfo nic = found.get();
         if (!nic.up()) {
-            return List.of(new Finding(
-                    FindingCode.INTERFACE_DOWN, name, "Interface " + name + " is down", "ip link set " + name + " up"));
+            return List.of(Finding.of(FindingCode.INTERFACE_DOWN, name));
         }
         if (!nic.carrier()) {
-            return List.of(new Finding(
-                    FindingCode.NO_CARRIER,
-                    name,
-                    "Interface " + name + " has no carrier",
-                    "Check the cable and the switch port.",
-                    "ip link show " + name));
+            return List.of(Finding.of(FindingCode.NO_CARRIER, name));
         }
         List<Finding> findings = new ArrayList<>();
         for (VipAddress vip : spec.addresses()) {
@@ -81,22 +73,21 @@ final class InterfaceCheck {
             if (vip.address().isLinkLocal()) {
                 return Optional.empty();
             }
-            return Optional.of(new Finding(
-                    FindingCode.NO_ADDRESS_IN_PREFIX,
-                    spec.name(),
-                    nic.name() + " has no IP address of its own in the subnet of the VIP " + vip,
-                    "ip address add ADDRESS/" + vip.prefixLength() + " dev " + nic.name()));
+            return Optional.of(Finding.of(FindingCode.NO_ADDRESS_IN_PREFIX, spec.name())
+                    .with("interface", nic.name())
+                    .with("vip", vip.toString())
+                    .with("prefixLength", vip.prefixLength()));
         }
         if (sameSubnet.stream().anyMatch(address -> address.prefixLength() == vip.prefixLength())) {
             return Optional.empty();
         }
         VipAddress ownAddress = sameSubnet.getFirst();
-        return Optional.of(new Finding(
-                FindingCode.PREFIX_MISMATCH,
-                spec.name(),
-                "The VIP's prefix length does not match the subnet of " + nic.name(),
-                "The VIP is " + vip + ", but " + nic.name() + " has " + ownAddress + ".",
-                fix.editCommand("change the VIP to " + vip.address() + "/" + ownAddress.prefixLength())));
+        return Optional.of(Finding.of(FindingCode.PREFIX_MISMATCH, spec.name())
+                .with("interface", nic.name())
+                .with("vip", vip.toString())
+                .with("ownAddress", ownAddress.toString())
+                .with("correctedVip", vip.address() + "/" + ownAddress.prefixLength())
+                .with("file", fix.file().toString()));
     }
 
     /**
@@ -151,31 +142,19 @@ final class InterfaceCheck {
     }
 
     private static Finding vipIsSourceFinding(VipAddress vip, IpAddress ownAddress, String device) {
-        return new Finding(
-                FindingCode.VIP_IS_SOURCE,
-                vip.address().toString(),
-                "Outgoing connections from this host use the VIP " + vip.address() + " as their source address",
-                "They will break at the next failover. The kernel prefers the VIP because it was added to " + device
-                        + " before " + ownAddress + ".",
-                "sysctl -w net/ipv4/conf/" + device + "/promote_secondaries=1 && ip address del " + vip.address() + "/"
-                        + vip.prefixLength() + " dev " + device
-                        + "   # the agent adds the VIP again immediately; configure it as a /32 to prevent this");
+        return Finding.of(FindingCode.VIP_IS_SOURCE, vip.address().toString())
+                .with("prefixLength", vip.prefixLength())
+                .with("interface", device)
+                .with("ownAddress", ownAddress.toString());
     }
 
     private static Finding lifetimeAdvertisedFinding(InstanceSpec spec, VipAddress vip, ConfigFix fix) {
-        String remedy = fix.hocon()
-                ? fix.editCommand("set vip-lifetime = off in " + spec.name())
-                : "holdfast import " + fix.file() + "   # switch to the converted file, and set vip-lifetime = off in "
-                        + spec.name();
-        return new Finding(
-                FindingCode.VIP_LIFETIME_ADVERTISED,
-                vip.address().toString(),
-                "Clients may inherit the short lifetime of " + vip,
-                "The VIP is this host's only address in its prefix, and has a lifetime of "
-                        + spec.vipLifetime().toSeconds()
-                        + " s. If dnsmasq sends router advertisements for the prefix,"
-                        + " clients inherit that lifetime and keep losing their addresses.",
-                remedy);
+        return Finding.of(FindingCode.VIP_LIFETIME_ADVERTISED, vip.address().toString())
+                .with("vip", vip.toString())
+                .with("seconds", spec.vipLifetime().toSeconds())
+                .with("instance", spec.name())
+                .with("file", fix.file().toString())
+                .with("hocon", fix.hocon());
     }
 
     /**
@@ -187,11 +166,10 @@ final class InterfaceCheck {
             InstanceSpec spec, Function<String, Optional<String>> masterOf, ConfigFix fix) {
         String name = spec.interfaceName();
         return masterOf.apply(name).stream()
-                .map(master -> new Finding(
-                        FindingCode.INTERFACE_IS_PORT,
-                        name,
-                        name + " is a port of " + master + ", which receives all its packets",
-                        fix.editCommand("change the interface of " + spec.name() + " to " + master)))
+                .map(master -> Finding.of(FindingCode.INTERFACE_IS_PORT, name)
+                        .with("bridge", master)
+                        .with("instance", spec.name())
+                        .with("file", fix.file().toString()))
                 .toList();
     }
 
@@ -202,21 +180,17 @@ final class InterfaceCheck {
     static List<Finding> checkWireless(InstanceSpec spec, ConfigFix fix) {
 
         if (spec.virtualMac().isPresent()) {
-            return List.of(new Finding(
-                    FindingCode.WIFI_SETTINGS,
-                    spec.interfaceName(),
-                    spec.interfaceName() + " is a Wi-Fi interface, which does not support a virtual MAC address",
-                    fix.editCommand("remove the virtual MAC address from " + spec.name())));
+            return List.of(Finding.of(FindingCode.WIFI_SETTINGS, spec.interfaceName())
+                    .with("virtualMac", true)
+                    .with("instance", spec.name())
+                    .with("file", fix.file().toString()));
         }
         if (spec.transport() instanceof Transport.Multicast
                 && spec.downTimerAdvertisements() <= RouterSettings.DEFAULT_DOWN_TIMER_ADVERTISEMENTS) {
-            return List.of(new Finding(
-                    FindingCode.WIFI_SETTINGS,
-                    spec.interfaceName(),
-                    spec.interfaceName() + " is a Wi-Fi interface, where multicast packets are often lost",
-                    "Lost advertisements can cause unnecessary failovers. Use"
-                            + " unicast, or tolerate more missed advertisements.",
-                    fix.setKeyCommand(spec.name(), "down-timer-adverts", WIFI_DOWN_TIMER_ADVERTISEMENTS)));
+            return List.of(Finding.of(FindingCode.WIFI_SETTINGS, spec.interfaceName())
+                    .with(
+                            Finding.COMMANDS,
+                            fix.setKeyCommand(spec.name(), "down-timer-adverts", WIFI_DOWN_TIMER_ADVERTISEMENTS)));
         }
         return List.of();
     }

@@ -1,6 +1,5 @@
 package dev.holdfast.agent.cli.doctor;
 
-import dev.holdfast.swarm.core.finding.Advice;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.vrrp.engine.advertisement.ObservedAdvertisement;
@@ -49,29 +48,22 @@ final class OtherRoutersCheck {
             }
         }
         if (!foreignRouters.isEmpty()) {
-            findings.add(new Finding(
-                    FindingCode.VRID_IN_USE,
-                    spec.name(),
-                    "Another router uses the same virtual router ID as " + spec.name(),
-                    joined(foreignRouters) + " advertises ID " + id + " on " + spec.interfaceName() + " for "
-                            + joined(foreignAddresses) + ".",
-                    fix.setKeyCommand(spec.name(), "virtual-router-id", nextFreeId(advertisements, id))
-                            + "   # on all hosts; stop the BACKUPs first and start"
-                            + " them last, so that only one host owns the VIP"));
+            findings.add(Finding.of(FindingCode.VRID_IN_USE, spec.name())
+                    .with("routers", foreignRouters)
+                    .with("routerId", id)
+                    .with("interface", spec.interfaceName())
+                    .with("addresses", foreignAddresses)
+                    .with(
+                            Finding.COMMANDS,
+                            fix.setKeyCommand(spec.name(), "virtual-router-id", nextFreeId(advertisements, id))));
         }
         if (masters.size() > 1) {
-            findings.add(new Finding(
-                    FindingCode.TWO_MASTERS,
-                    spec.name(),
-                    joined(masters) + " each act as MASTER for virtual router ID " + id + " on " + spec.interfaceName(),
-                    "They are not receiving or accepting each other's advertisements.",
-                    Advice.remedy(FindingCode.TWO_MASTERS)));
+            findings.add(Finding.of(FindingCode.TWO_MASTERS, spec.name())
+                    .with("hosts", masters)
+                    .with("routerId", id)
+                    .with("interface", spec.interfaceName()));
         }
         return findings;
-    }
-
-    private static String joined(Set<IpAddress> addresses) {
-        return addresses.stream().map(IpAddress::toString).collect(Collectors.joining(", "));
     }
 
     /** Returns the first unused virtual router ID after {@code taken}, wrapping around. */
@@ -89,13 +81,8 @@ final class OtherRoutersCheck {
         return keepalivedInstances.stream()
                 .filter(other -> isSameRouter(spec, other)
                         || other.addresses().stream().map(VipAddress::address).anyMatch(ownAddresses::contains))
-                .map(other -> new Finding(
-                        FindingCode.KEEPALIVED_CONFLICT,
-                        spec.name(),
-                        "keepalived is still enabled",
-                        "After the next boot, its instance " + other.name() + " will compete for the VIP of "
-                                + spec.name() + ".",
-                        "systemctl disable --now keepalived"))
+                .map(other ->
+                        Finding.of(FindingCode.KEEPALIVED_CONFLICT, spec.name()).with("instance", other.name()))
                 .toList();
     }
 
@@ -109,14 +96,11 @@ final class OtherRoutersCheck {
     static List<Finding> checkRunningKeepalived(InstanceSpec spec, List<InstanceSpec> keepalivedInstances) {
         return keepalivedInstances.stream()
                 .filter(other -> isSameRouter(spec, other))
-                .map(
-                        other -> new Finding(
-                                FindingCode.KEEPALIVED_CONFLICT,
-                                spec.name(),
-                                "keepalived is running on this host, and conflicts with " + spec.name(),
-                                "Its instance " + other.name() + " also uses virtual router ID "
-                                        + spec.virtualRouterId() + " on " + spec.interfaceName() + ".",
-                                "systemctl disable --now keepalived && systemctl enable --now holdfast   # this also stops everything else that keepalived does on this host"))
+                .map(other -> Finding.of(FindingCode.KEEPALIVED_CONFLICT, spec.name())
+                        .with("instance", other.name())
+                        .with("running", true)
+                        .with("routerId", spec.virtualRouterId())
+                        .with("interface", spec.interfaceName()))
                 .toList();
     }
 }

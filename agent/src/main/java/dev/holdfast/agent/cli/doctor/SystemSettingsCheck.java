@@ -16,8 +16,6 @@ import java.util.regex.Pattern;
  * systemd-networkd.
  */
 final class SystemSettingsCheck {
-    private static final String PERSIST_HINT =
-            "   # also correct /etc/sysctl.conf or the file in /etc/sysctl.d that sets it, or it returns at the next boot";
 
     private static final Pattern KEEP_CONFIGURATION =
             Pattern.compile("(?m)^\\s*KeepConfiguration\\s*=\\s*(yes|true|on|1|static)\\s*$");
@@ -33,23 +31,13 @@ final class SystemSettingsCheck {
     static List<Finding> checkCapabilities(long effective, boolean realTime) {
         List<Finding> findings = new ArrayList<>();
         for (Capability missing : Capability.missingFrom(effective)) {
-            findings.add(new Finding(
-                    FindingCode.CAPABILITY_MISSING,
-                    "CAP_" + missing,
-                    "This process lacks CAP_" + missing,
-                    "The agent cannot run without this capability.",
-                    "sudo holdfast doctor   # or, for a container, recreate it with --cap-add " + missing));
+            findings.add(
+                    Finding.of(FindingCode.CAPABILITY_MISSING, "CAP_" + missing).with("capability", missing.name()));
         }
         // Without the required capabilities, this is probably a run without sudo, which says nothing about the
         // scheduling that the agent will get.
         if (realTime && findings.isEmpty() && !Capability.SYS_NICE.isIn(effective)) {
-            findings.add(new Finding(
-                    FindingCode.REAL_TIME_DENIED,
-                    "CAP_SYS_NICE",
-                    "This process lacks CAP_SYS_NICE",
-                    "Without it, the agent cannot use real-time scheduling, so heavy"
-                            + " CPU load may delay its advertisements and cause a failover.",
-                    "Grant CAP_SYS_NICE to the agent. For a container, recreate it with --cap-add SYS_NICE."));
+            findings.add(Finding.of(FindingCode.REAL_TIME_DENIED, "CAP_SYS_NICE"));
         }
         return findings;
     }
@@ -66,12 +54,10 @@ final class SystemSettingsCheck {
         if (spec.family() == IpFamily.IPV6) {
             String key = "net.ipv6.conf." + nameInKey + ".disable_ipv6";
             return sysctl.apply(key).filter("1"::equals).stream()
-                    .map(_ -> new Finding(
-                            FindingCode.KERNEL_SETTING,
-                            name,
-                            "IPv6 is disabled on " + name,
-                            spec.name() + " is an IPv6 instance, so it cannot run.",
-                            "sudo sysctl -w " + key + "=0" + PERSIST_HINT))
+                    .map(_ -> Finding.of(FindingCode.KERNEL_SETTING, name)
+                            .with("instance", spec.name())
+                            .with("key", key)
+                            .with("ipv6", true))
                     .toList();
         }
         List<Finding> findings = new ArrayList<>();
@@ -79,12 +65,9 @@ final class SystemSettingsCheck {
         for (String scope : List.of("all", nameInKey)) {
             String key = "net.ipv4.conf." + scope + ".arp_ignore";
             if (sysctl.apply(key).filter("8"::equals).isPresent()) {
-                findings.add(new Finding(
-                        FindingCode.KERNEL_SETTING,
-                        name,
-                        "This host does not answer ARP requests for the VIPs of " + spec.name(),
-                        key + " is set to 8, so clients cannot reach a VIP while this host owns it.",
-                        "sudo sysctl -w " + key + "=0" + PERSIST_HINT));
+                findings.add(Finding.of(FindingCode.KERNEL_SETTING, name)
+                        .with("instance", spec.name())
+                        .with("key", key));
             }
         }
         return List.copyOf(findings);
@@ -105,14 +88,9 @@ final class SystemSettingsCheck {
         }
         String name = file.get().substring(file.get().lastIndexOf('/') + 1);
         String dropInDirectory = "/etc/systemd/network/" + name + ".d";
-        return List.of(new Finding(
-                FindingCode.NETWORKD_REMOVES_VIP,
-                interfaceName,
-                "systemd-networkd removes the VIP whenever it restarts",
-                "It manages " + interfaceName + " through " + file.get()
-                        + ", and deletes addresses that it did not configure.",
-                "mkdir -p " + dropInDirectory + " && printf '[Network]\\nKeepConfiguration=static\\n' > "
-                        + dropInDirectory + "/holdfast.conf && networkctl reload"));
+        return List.of(Finding.of(FindingCode.NETWORKD_REMOVES_VIP, interfaceName)
+                .with("file", file)
+                .with("directory", dropInDirectory));
     }
 
     /** Returns the first non-empty value of the key in text that consists of {@code KEY=value} lines. */

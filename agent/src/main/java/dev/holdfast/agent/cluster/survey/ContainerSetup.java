@@ -16,7 +16,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -84,10 +83,8 @@ public record ContainerSetup(
                 .filter(Files::exists)
                 .findFirst()
                 .filter(isWritable.negate())
-                .map(_ -> misconfigured(
-                        "run-dir",
-                        "The container cannot write to " + runDir,
-                        "If you use --read-only, also add --tmpfs /run."));
+                .map(_ -> Finding.of(FindingCode.CONTAINER_MISCONFIGURED, "run-dir")
+                        .with("runDirectory", runDir.toString()));
     }
 
     /**
@@ -106,19 +103,10 @@ public record ContainerSetup(
     public List<Finding> checkAccess(String host, boolean needsDocker) {
         List<Finding> findings = new ArrayList<>();
         if (!hostNetwork) {
-            findings.add(misconfigured(
-                    "network",
-                    "The container lacks --network host",
-                    "Holdfast needs it to manage the host's interfaces."));
+            findings.add(Finding.of(FindingCode.CONTAINER_MISCONFIGURED, "network"));
         }
         if (needsDocker && lacksSocket) {
-            findings.add(
-                    new Finding(
-                            FindingCode.CONTAINER_LIMITED,
-                            "socket",
-                            "Holdfast on " + host + " cannot recover the Swarm",
-                            "Docker's socket is not mounted in its container.",
-                            "Recreate the container with -v /var/run/docker.sock:/var/run/docker.sock, or set swarm.enabled = false."));
+            findings.add(Finding.of(FindingCode.CONTAINER_LIMITED, "socket").with("host", host));
         }
         return findings;
     }
@@ -131,21 +119,16 @@ public record ContainerSetup(
         }
         directory
                 .filter(isPersistent.negate())
-                .ifPresent(lost -> findings.add(misconfigured(
-                        "configuration",
-                        "The container lacks -v " + lost + ":" + lost,
-                        "Nothing was written, because the configuration would be lost when the container exits.")));
+                .ifPresent(lost -> findings.add(Finding.of(FindingCode.CONTAINER_MISCONFIGURED, "configuration")
+                        .with("configDirectory", lost.toString())));
         return findings;
     }
 
     /** Checks the container for running the agent. Self-healing has additional requirements. */
     public List<Finding> checkForAgent(String host, boolean selfHealing, Path stateDir) {
         if (own.filter(OwnContainer::swarmTask).isPresent()) {
-            return List.of(
-                    misconfigured(
-                            "swarm-task",
-                            "Holdfast cannot run as a Swarm service",
-                            "A recovery stops the Swarm's tasks, which would include the agent that has to finish it. Remove the service."));
+            return List.of(Finding.of(FindingCode.CONTAINER_MISCONFIGURED, "swarm-task")
+                    .with("swarmTask", true));
         }
         List<Finding> findings = checkAccess(host, selfHealing);
         if (!missing.isEmpty()) {
@@ -158,30 +141,22 @@ public record ContainerSetup(
 
     private List<Finding> checkForSelfHealing(OwnContainer container, String host, Path stateDir) {
         List<Finding> findings = new ArrayList<>();
-        String lacks = "Holdfast's container on " + host + " lacks ";
+
         if (!container.returnsWithDocker()) {
-            findings.add(new Finding(
-                    FindingCode.CONTAINER_LIMITED,
-                    "restart",
-                    lacks + "--restart always",
-                    "The container might not start again after Docker restarts, so you would have to restart Docker yourself during a recovery.",
-                    "sudo docker update --restart always " + container.name()));
+            findings.add(Finding.of(FindingCode.CONTAINER_LIMITED, "restart")
+                    .with("host", host)
+                    .with("lacksRestartPolicy", true)
+                    .with("container", container.name()));
         }
         if (!isPersistent.test(stateDir)) {
-            findings.add(new Finding(
-                    FindingCode.CONTAINER_LIMITED,
-                    "state",
-                    lacks + "a volume for its state",
-                    "If the container is recreated, it loses track of where services keep their data and how to rejoin the Swarm.",
-                    "Recreate the container with -v " + stateDir + ":" + stateDir));
+            findings.add(Finding.of(FindingCode.CONTAINER_LIMITED, "state")
+                    .with("host", host)
+                    .with("stateDirectory", stateDir.toString()));
         }
         if (!container.hostProcesses()) {
-            findings.add(new Finding(
-                            FindingCode.CONTAINER_LIMITED,
-                            "processes",
-                            lacks + "--pid host",
-                            "Without it, Holdfast mistakes network storage for a local disk, and can read Docker's settings only if they are mounted.",
-                            "Recreate the container with --pid host")
+            findings.add(Finding.of(FindingCode.CONTAINER_LIMITED, "processes")
+                    .with("host", host)
+                    .with("lacksHostProcesses", true)
                     .asNote());
         }
         return findings;
@@ -189,16 +164,6 @@ public record ContainerSetup(
 
     /** Returns the error for missing Linux capabilities, with the {@code docker run} options that would add them. */
     private static Finding lacks(List<Capability> capabilities) {
-        return misconfigured(
-                "capabilities",
-                "The container lacks --privileged, or"
-                        + capabilities.stream()
-                                .map(name -> " --cap-add " + name)
-                                .collect(Collectors.joining()),
-                "It must also run as root.");
-    }
-
-    private static Finding misconfigured(String subject, String title, String detail) {
-        return Finding.of(FindingCode.CONTAINER_MISCONFIGURED, subject, title, detail);
+        return Finding.of(FindingCode.CONTAINER_MISCONFIGURED, "capabilities").with("capabilities", capabilities);
     }
 }

@@ -1,7 +1,6 @@
 package dev.holdfast.agent.monitoring.alerts;
 
 import dev.holdfast.agent.monitoring.history.Event;
-import dev.holdfast.agent.runtime.text.HostCommands;
 import dev.holdfast.agent.runtime.text.Printable;
 import dev.holdfast.swarm.core.reason.LabeledEnum;
 import java.time.Instant;
@@ -44,7 +43,7 @@ record AlertMessage(
     /** Truncates the texts and replaces control characters, because parts of the texts come from other hosts. */
     AlertMessage {
         title = Printable.line(Printable.truncate(title, MAX_TITLE_LENGTH));
-        text = Printable.lines(Printable.truncate(HostCommands.adapt(text), MAX_TEXT_LENGTH));
+        text = Printable.lines(Printable.truncate(text, MAX_TEXT_LENGTH));
     }
 
     /** Creates a notification that neither announces nor resolves a problem. */

@@ -10,6 +10,7 @@ import dev.holdfast.agent.monitoring.status.AlertStatus;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
 import dev.holdfast.agent.monitoring.status.HostReport;
 import dev.holdfast.agent.monitoring.status.Presence;
+import dev.holdfast.swarm.core.finding.Definition.Trait;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.time.Timestamp;
 import java.time.Duration;
@@ -147,8 +148,8 @@ final class AlertPolicy {
 
         // Then return the first of the five notifications below that is due.
         MessageComposer composer = new MessageComposer(problems, history, now.wall());
-        boolean recoveryStopped = unsent.stream()
-                .anyMatch(problem -> isStoppedRecovery(problem.finding().code()));
+        boolean recoveryStopped =
+                unsent.stream().anyMatch(problem -> problem.finding().is(Trait.ENDS_RECOVERY));
         Duration wait = awaitsRecoveryDecision(presence) && !recoveryStopped ? DECISION_WAIT : GROUP_WAIT;
         // 1. New errors and notices.
         if (urgentSince.filter(since -> since.hasReachedAge(wait, now)).isPresent()) {
@@ -326,17 +327,11 @@ final class AlertPolicy {
 
     static String groupOf(Problem problem) {
         FindingCode cause = problem.cause().code();
-        return cause == FindingCode.SWARM_NO_LEADER || isStoppedRecovery(cause) ? HOST_GROUP : cause.label();
+        return cause.is(Trait.HOST_INCIDENT) ? HOST_GROUP : cause.label();
     }
 
     private static boolean isUrgent(Problem problem) {
         return problem.finding().needsCriticalAlert() && !problem.isEffect();
-    }
-
-    private static boolean isStoppedRecovery(FindingCode code) {
-        return code == FindingCode.RECOVERY_FAILED
-                || code == FindingCode.RECOVERY_INCOMPLETE
-                || code == FindingCode.FENCE_CHECK_FAILED;
     }
 
     static boolean isRecovery(Event notice) {

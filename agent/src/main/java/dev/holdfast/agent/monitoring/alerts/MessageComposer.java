@@ -12,9 +12,10 @@ import dev.holdfast.agent.monitoring.problems.Transition;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
 import dev.holdfast.agent.monitoring.status.Presence;
 import dev.holdfast.agent.monitoring.status.SwarmReport;
+import dev.holdfast.agent.runtime.text.HostCommands;
 import dev.holdfast.agent.runtime.text.Printable;
 import dev.holdfast.agent.runtime.text.TextFormat;
-import dev.holdfast.swarm.core.finding.Advice;
+import dev.holdfast.swarm.core.finding.Definition.Trait;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import java.time.Duration;
@@ -47,8 +48,11 @@ final class MessageComposer {
     private final AlertHistory history;
     private final Instant now;
 
-    /** The text of the notification. The {@code add} methods fill this list and the three that form the receipt. */
+    /** The text of the notification. The {@code add} methods fill this list, the actions, and the three that form the receipt. */
     private final List<String> lines = new ArrayList<>();
+
+    /** The recommended actions, which end the text. */
+    private final List<String> actions = new ArrayList<>();
 
     private final List<Problem> announced = new ArrayList<>();
     private final List<Alert> resolved = new ArrayList<>();
@@ -108,7 +112,7 @@ final class MessageComposer {
         problems.firing().stream()
                 .filter(problem -> problem.present() && problem.finding().code() == FindingCode.HOST_UNREACHABLE)
                 .findFirst()
-                .ifPresent(lostHost -> lines.addAll(actions(lostHost.cause())));
+                .ifPresent(lostHost -> addActions(lostHost.cause()));
         return finish(AlertMessage.Kind.NOTICE, Event.Level.WARNING, title);
     }
 
@@ -158,7 +162,7 @@ final class MessageComposer {
                     .filter(failover -> follows(failover, main, problems))
                     .toList();
             lines.add(lines.removeLast() + " " + describeVips(failovers));
-            if (!report.has(FindingCode.SWARM_NO_LEADER) && !report.presence().isIsolated()) {
+            if (!report.reportsMissingLeader() && !report.presence().isIsolated()) {
                 lines.add(describeImpactOfLoss(main.finding(), hostIsDown));
             }
         }
@@ -172,7 +176,7 @@ final class MessageComposer {
         lines.addAll(describe(report.findings()
                 .filter(finding -> finding.code() == FindingCode.RECOVERY_IN_PROGRESS)
                 .toList()));
-        unsent.stream().map(Problem::cause).distinct().limit(MAX_ITEMS).forEach(cause -> lines.addAll(actions(cause)));
+        unsent.stream().map(Problem::cause).distinct().limit(MAX_ITEMS).forEach(this::addActions);
     }
 
     /** States the impact of a lost host on a cluster whose Swarm, if it has one, has not lost its quorum. */
@@ -205,9 +209,8 @@ final class MessageComposer {
      */
     private void addResolved(List<Alert> ended) {
         resolved.addAll(ended);
-        Map<Boolean, List<Alert>> byHasReturned = oneAlertPerKey(ended).stream()
-                .collect(
-                        Collectors.partitioningBy(alert -> describeReturn(alert).isPresent()));
+        Map<Boolean, List<Alert>> byHasReturned =
+                oneAlertPerKey(ended).stream().collect(Collectors.partitioningBy(this::hasReturned));
         boolean hasHost = ended.stream().anyMatch(MessageComposer::isAboutHost);
         lines.add(oneLine(byHasReturned.getOrDefault(true, List.of()).stream().map(this::describeEnd)));
         List<Alert> others = byHasReturned.getOrDefault(false, List.of());
@@ -224,26 +227,27 @@ final class MessageComposer {
      * Describes the end of an alert. The history's text is preferred, because it states the duration if that is known.
      */
     private String describeEnd(Alert alert) {
-        Optional<String> returned = describeReturn(alert);
-        if (isAboutHost(alert) && returned.isEmpty()) {
-            return "Resolved: " + describeOutcome(alert) + ".";
+        String outcome = (hasReturned(alert) ? "" : "Resolved: ") + describeOutcome(alert) + ".";
+        if (isAboutHost(alert) && !hasReturned(alert)) {
+            return outcome;
         }
         return Optional.ofNullable(history.ends().get(alert.id()))
                 .map(Event::text)
-                .orElse(returned.orElse("Resolved: " + describeOutcome(alert)) + ".");
+                .orElse(outcome);
     }
 
     private String describeOutcome(Alert alert) {
-        return Transition.describeEnd(alert.toFinding(), alert.title(), report);
+        Finding finding = alert.toFinding();
+        return Transition.describeEnd(Transition.confirmEnd(finding, report).orElse(finding), alert.title());
     }
 
-    private Optional<String> describeReturn(Alert alert) {
-        return Transition.describeReturn(alert.toFinding(), report.presence());
+    private boolean hasReturned(Alert alert) {
+        return Transition.hasReturned(alert.toFinding(), report.presence());
     }
 
     private String resolvedTitle(List<Alert> ended) {
         List<String> hosts = ended.stream()
-                .filter(alert -> isAboutHost(alert) && describeReturn(alert).isPresent())
+                .filter(alert -> isAboutHost(alert) && hasReturned(alert))
                 .map(alert -> alert.toFinding().subject())
                 .sorted()
                 .toList();
@@ -314,7 +318,7 @@ final class MessageComposer {
     private static String describeRemainingProblems(List<Problem> unsent) {
         List<String> names = unsent.stream()
                 .map(Problem::finding)
-                .filter(finding -> finding.code().isServiceFault())
+                .filter(finding -> finding.is(Trait.SERVICE_FAULT))
                 .map(Finding::subject)
                 .distinct()
                 .sorted()
@@ -324,8 +328,7 @@ final class MessageComposer {
         }
         String subject = names.size() > MAX_ITEMS ? names.size() + " services" : TextFormat.joinWithAnd(names);
         boolean allAreDown = unsent.stream()
-                .filter(problem ->
-                        problem.finding().outage() || problem.finding().code() == FindingCode.DATA_HOST_UNAVAILABLE)
+                .filter(problem -> problem.finding().outage())
                 .map(problem -> problem.finding().subject())
                 .toList()
                 .containsAll(names);
@@ -348,14 +351,13 @@ final class MessageComposer {
         return oneLine(Stream.concat(moves, report.describeOwners().limit(isOwnerClear ? 0 : MAX_ITEMS)));
     }
 
-    /** Returns the recommended actions for the cause, and for those of its visible effects that need their own. */
-    private List<String> actions(Finding cause) {
-        return cause.withVisibleEffects()
+    /** Adds the recommended actions for the cause, and for those of its visible effects that need their own. */
+    private void addActions(Finding cause) {
+        cause.withVisibleEffects()
                 .filter(finding -> finding.equals(cause)
-                        || (finding.code() != cause.code() && finding.code() != FindingCode.RECOVERY_BLOCKED))
-                .flatMap(finding -> Advice.forMessage(finding, self()).stream())
-                .map(step -> "Action: " + step)
-                .toList();
+                        || (finding.code() != cause.code() && !finding.is(Trait.THREATENS_REDUNDANCY)))
+                .flatMap(finding -> HostCommands.adapt(finding.remedyForNotification(), finding).stream())
+                .forEach(step -> actions.add("Action: " + step));
     }
 
     private String self() {
@@ -380,7 +382,7 @@ final class MessageComposer {
 
     /** Builds the notification and its receipt from what the {@code add} methods have collected. */
     private Draft finish(AlertMessage.Kind kind, Event.Level level, String title) {
-        String text = lines.stream()
+        String text = Stream.concat(lines.stream().map(HostCommands::adapt), actions.stream())
                 .filter(line -> !line.isBlank())
                 .map(line -> Printable.line(Printable.truncate(line.strip(), MAX_LINE_LENGTH)))
                 .distinct()

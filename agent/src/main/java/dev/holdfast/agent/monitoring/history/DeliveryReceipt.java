@@ -43,7 +43,7 @@ public record DeliveryReceipt(List<Alert> firing, List<String> resolved, List<In
 
         /** Reconstructs the problem's finding, as far as the alert has recorded it. */
         public Finding toFinding() {
-            Finding finding = Problem.findingOf(key(), title);
+            Finding finding = Problem.findingOf(key());
             return reporter.map(finding::asLocal).orElse(finding);
         }
     }

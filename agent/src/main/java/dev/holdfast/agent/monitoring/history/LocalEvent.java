@@ -1,6 +1,7 @@
 package dev.holdfast.agent.monitoring.history;
 
 import com.fasterxml.jackson.annotation.JsonEnumDefaultValue;
+import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.holdfast.agent.monitoring.problems.Problem;
 import dev.holdfast.agent.monitoring.problems.Transition;
 import dev.holdfast.agent.runtime.text.Printable;
@@ -16,8 +17,9 @@ import java.util.Optional;
  * merges those of all hosts into the {@link Event}s that operators see.
  *
  * @param key identifies the subject, as {@code TYPE/NAME}; the start and the end of a problem share a key
- * @param description the texts for the history; empty if the event is hidden, which means that it is replicated but
- *     never shown
+ * @param description the texts for the history, unless the event has a {@code finding}. An event with neither is
+ *     replicated, but never shown
+ * @param finding present if the event is the start or the end of a problem
  * @param age the time between the event and its being written to the log
  * @param clientWait for a failover, the time from the last advertisement of the previous MASTER to the takeover;
  *     otherwise zero
@@ -28,6 +30,7 @@ record LocalEvent(
         Event.Kind kind,
         String key,
         Optional<Description> description,
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<RecordedFinding> finding,
         Duration age,
         Duration clientWait,
         Optional<DeliveryReceipt> receipt) {
@@ -65,6 +68,17 @@ record LocalEvent(
 
     LocalEvent(Phase phase, Event.Kind kind, String key, Optional<Description> description, Duration age) {
         this(phase, kind, key, description, age, Duration.ZERO, Optional.empty());
+    }
+
+    LocalEvent(
+            Phase phase,
+            Event.Kind kind,
+            String key,
+            Optional<Description> description,
+            Duration age,
+            Duration clientWait,
+            Optional<DeliveryReceipt> receipt) {
+        this(phase, kind, key, description, /* finding= */ Optional.empty(), age, clientWait, receipt);
     }
 
     static LocalEvent notice(String key, Description description) {
@@ -118,9 +132,7 @@ record LocalEvent(
         Event.Kind kind;
         if (hasOwnKind && finding.code() == FindingCode.HOST_UNREACHABLE) {
             kind = start ? Event.Kind.HOST_LOST : Event.Kind.HOST_BACK;
-        } else if (hasOwnKind
-                && finding.code() == FindingCode.SWARM_NO_LEADER
-                && finding.subject().equals(Finding.SWARM)) {
+        } else if (hasOwnKind && Transition.isLostQuorum(finding)) {
             kind = start ? Event.Kind.QUORUM_LOST : Event.Kind.QUORUM_BACK;
         } else if (start) {
             kind = finding.isError() ? Event.Kind.ERROR : Event.Kind.WARNING;
@@ -137,13 +149,21 @@ record LocalEvent(
                 phase,
                 kind,
                 transition.problem().key(),
-                new Description(finding.subject(), transition.title(), transition.detail()),
-                transition.age());
+                /* description= */ Optional.empty(),
+                Optional.of(RecordedFinding.of(transition.finding())),
+                transition.age(),
+                /* clientWait= */ Duration.ZERO,
+                /* receipt= */ Optional.empty());
     }
 
-    /** Reconstructs a problem's finding, as far as this start event has recorded it. */
-    Optional<Finding> toFinding() {
-        return description.map(text -> Problem.findingOf(key, text.title()));
+    /** Returns the texts for the history, or empty if the event is never shown. */
+    Optional<Description> describe() {
+        boolean isStart = phase == Phase.START || phase == Phase.START_IN_MINORITY;
+        return finding.map(RecordedFinding::toFinding)
+                .map(found -> isStart
+                        ? new Description(found.subject(), found.title(), Transition.detailOf(found))
+                        : Description.of(found.subject(), Transition.describeEnd(found, found.title())))
+                .or(() -> description);
     }
 
     boolean isAboutLossOf(String host) {
@@ -156,6 +176,6 @@ record LocalEvent(
     }
 
     LocalEvent backdatedBy(Duration time) {
-        return new LocalEvent(phase, kind, key, description, age.plus(time), clientWait, receipt);
+        return new LocalEvent(phase, kind, key, description, finding, age.plus(time), clientWait, receipt);
     }
 }

@@ -4,6 +4,7 @@ import dev.holdfast.agent.monitoring.problems.Problems;
 import dev.holdfast.agent.monitoring.problems.Transition;
 import dev.holdfast.agent.monitoring.status.Presence;
 import dev.holdfast.agent.runtime.text.TextFormat;
+import dev.holdfast.swarm.core.finding.Definition.Trait;
 import dev.holdfast.swarm.core.finding.Finding;
 import java.time.Duration;
 import java.time.Instant;
@@ -132,8 +133,7 @@ final class Timeline {
         // VIP moves and the repairs from the log.
         List<Transition> all =
                 problems.transitions().stream().filter(Transition::isStart).toList();
-        Predicate<Transition> ofService =
-                start -> start.problem().finding().code().isServiceFault();
+        Predicate<Transition> ofService = start -> start.problem().finding().is(Trait.SERVICE_FAULT);
         Stream<Transition> starts = Stream.concat(
                 all.stream().filter(ofService.negate()).limit(Math.max(0, 2 * MAX_OPEN_PROBLEMS - open.size())),
                 all.stream().filter(ofService).limit(Math.max(0, MAX_OPEN_PROBLEMS - open.size())));
@@ -183,7 +183,7 @@ final class Timeline {
     List<Finding> problemsToResume(String host, String runId, long time) {
         return openProblems.values().stream()
                 .filter(open -> open.observers().contains(host) && resumesProblems(host, runId, time))
-                .flatMap(open -> open.start().event().toFinding().stream())
+                .flatMap(open -> open.start().event().finding().map(RecordedFinding::toFinding).stream())
                 .toList();
     }
 
@@ -210,7 +210,7 @@ final class Timeline {
      */
     private void addItem(LogEntry entry, UnaryOperator<Description> amend, Duration failover) {
         LocalEvent event = entry.event();
-        event.description()
+        event.describe()
                 .map(amend)
                 .ifPresent(description -> items.add(new Item(
                         entry,
@@ -356,7 +356,7 @@ final class Timeline {
     }
 
     private static String titleOf(LogEntry entry) {
-        return entry.event().description().map(Description::title).orElse("");
+        return entry.event().describe().map(Description::title).orElse("");
     }
 
     /**

@@ -6,6 +6,7 @@ import dev.holdfast.agent.monitoring.status.ClusterReport.UnreachableReason;
 import dev.holdfast.agent.monitoring.status.ServiceList;
 import dev.holdfast.agent.monitoring.status.ServiceList.Service;
 import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.finding.Definition.Trait;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.time.Timestamp;
@@ -23,16 +24,6 @@ import java.util.stream.Stream;
  * tell the transient effects of a reboot or a failure from unrelated errors. Not thread-safe.
  */
 final class HostChanges {
-
-    /**
-     * The findings that name one host but describe its connection to the others, so a change on any host can cause
-     * them.
-     */
-    private static final Set<FindingCode> BETWEEN_HOSTS = Set.of(
-            FindingCode.SWARM_NO_LEADER,
-            FindingCode.NODE_DOWN,
-            FindingCode.OVERLAY_BROKEN,
-            FindingCode.OVERLAY_PACKETS_LOST);
 
     private final Duration settleTime;
     private Map<String, Host> hosts = Map.of();
@@ -138,7 +129,7 @@ final class HostChanges {
     /** Returns whether a change on the named host could have caused the finding. */
     private boolean concerns(Finding finding, String name, Host host) {
         String subject = finding.subject();
-        if (BETWEEN_HOSTS.contains(finding.code()) || finding.failsOn().contains(name)) {
+        if (finding.is(Trait.BETWEEN_HOSTS) || finding.failsOn().contains(name)) {
             return true;
         }
         if (services.stream().anyMatch(service -> service.name().equals(subject))) {

@@ -1,10 +1,10 @@
 package dev.holdfast.agent.monitoring.problems;
 
+import dev.holdfast.swarm.core.finding.Definition.Trait;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.time.Timestamp;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 
 /**
@@ -51,7 +51,7 @@ public record Problem(
      * one service.
      */
     public static String key(FindingCode code, String subject) {
-        return (code.isServiceFault() ? FindingCode.SERVICE_DEGRADED : code).label() + "/" + subject;
+        return (code.is(Trait.SERVICE_FAULT) ? FindingCode.SERVICE_DEGRADED : code).label() + "/" + subject;
     }
 
     /** Returns whether the {@link #id} is that of a service's outage, rather than of its general problem. */
@@ -64,11 +64,10 @@ public record Problem(
         return isOutage(id) ? id.substring(OUTAGE_PREFIX.length()) : id;
     }
 
-    /** Returns a finding that has the given {@link #key}. */
-    public static Finding findingOf(String key, String title) {
+    /** Returns a finding without values that has the given {@link #key}. */
+    public static Finding findingOf(String key) {
         String[] codeAndSubject = key.split("/", 2);
-        return new Finding(
-                FindingCode.fromLabel(codeAndSubject[0]), codeAndSubject[codeAndSubject.length - 1], title, List.of());
+        return Finding.of(FindingCode.fromLabel(codeAndSubject[0]), codeAndSubject[codeAndSubject.length - 1]);
     }
 
     public String key() {

@@ -5,6 +5,7 @@ import dev.holdfast.agent.monitoring.status.ClusterReport;
 import dev.holdfast.agent.monitoring.status.ClusterReport.UnreachableReason;
 import dev.holdfast.agent.monitoring.status.HostReport;
 import dev.holdfast.agent.monitoring.status.Presence;
+import dev.holdfast.swarm.core.finding.Definition.Trait;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.time.Timestamp;
@@ -80,8 +81,8 @@ public final class ProblemTracker {
     /** The tracked problems, by ID. */
     private final Map<String, Problem> problems = new LinkedHashMap<>();
 
-    /** The title with which each firing problem began, by key, so that it ends under the same name. */
-    private final Map<String, String> firstTitles = new HashMap<>();
+    /** The finding with which each firing problem began, by key, so that it ends under the same name. */
+    private final Map<String, Finding> firstFindings = new HashMap<>();
 
     /** The problems from the agent's previous run that this run has neither seen again nor confirmed to be gone. */
     private final Set<String> resumedIds = new HashSet<>();
@@ -108,9 +109,9 @@ public final class ProblemTracker {
                     /* continuous= */ false,
                     /* outage= */ false);
             problems.put(problem.id(), problem);
-            firstTitles.put(problem.id(), finding.title());
+            firstFindings.put(problem.id(), finding);
             resumedIds.add(problem.id());
-            if (finding.code().isServiceFault()) {
+            if (finding.is(Trait.SERVICE_FAULT)) {
                 // The history does not record whether the service had an outage, so assume that it did. If it did not,
                 // this extra problem ends without a transition.
                 problems.put(Problem.id(finding, /* outage= */ true), problem.asOutage());
@@ -163,9 +164,9 @@ public final class ProblemTracker {
                 .limit(MAX_PROBLEMS)
                 .forEach(problem -> problems.put(problem.id(), problem));
         transitions.forEach(
-                transition -> firstTitles.putIfAbsent(transition.problem().key(), transition.title()));
+                transition -> firstFindings.putIfAbsent(transition.problem().key(), transition.finding()));
         // The problems have just been replaced, so here wasFiring() tells whether a problem is firing now.
-        firstTitles.keySet().removeIf(key -> !wasFiring(key));
+        firstFindings.keySet().removeIf(key -> !wasFiring(key));
         respondingHosts.keySet().retainAll(problems.keySet());
         resumedIds.retainAll(problems.values().stream()
                 .filter(problem -> !problem.present() && problem.goneSince().isEmpty())
@@ -185,7 +186,7 @@ public final class ProblemTracker {
     /** Advances the problems for a reported finding: its general problem and, if it is one, the service's outage. */
     private Stream<Problem> observe(Finding finding, Finding cause, Presence presence, Timestamp now) {
         Problem general = observe(finding, cause, /* outage= */ false, presence, now);
-        if (!finding.outage() && finding.code() != FindingCode.DATA_HOST_UNAVAILABLE) {
+        if (!finding.outage()) {
             return Stream.of(general);
         }
         Problem outage = observe(finding, cause, /* outage= */ true, presence, now);
@@ -249,12 +250,8 @@ public final class ProblemTracker {
             // From an isolated host everything looks broken, so it only reports the isolation itself.
             return finding.code() != FindingCode.HOST_UNREACHABLE;
         }
-        boolean isErrorOrBlockedRepair = finding.isError() || finding.code() == FindingCode.REPAIR_BLOCKED;
-        if (!problem.isEffect()) {
-            return false;
-        }
-        boolean deservesOwnAlert = isErrorOrBlockedRepair && problem.cause().leavesVisible(finding);
-        return !deservesOwnAlert;
+        boolean deservesOwnAlert = finding.isError() || finding.is(Trait.ALERTS_UNDER_CAUSE);
+        return problem.isEffect() && !(deservesOwnAlert && problem.cause().leavesVisible(finding));
     }
 
     /** Returns how long the problem must last before it fires. */
@@ -263,20 +260,13 @@ public final class ProblemTracker {
         boolean causeFires = problem.isEffect()
                 && wasFiring(Problem.key(problem.cause().code(), problem.cause().subject()));
         Duration usual = finding.isError() && !hostChanges.mayExplain(finding, now) ? ERROR_DELAY : LONG_DELAY;
-        return switch (finding.code()) {
-            // Waiting gains nothing here: two containers have already used the same volume, and the warning about an
-            // unprotected node is only useful before that node returns.
-            case VOLUME_SHARED, NODE_RETURN_UNPROTECTED -> Duration.ZERO;
-            // These findings already allow time for Holdfast's retries, and the Swarm stays broken until someone acts.
-            case RECOVERY_FAILED, RECOVERY_INCOMPLETE, FENCE_CHECK_FAILED -> Duration.ZERO;
-            // There is no point in waiting if too many managers are known to be down.
-            case SWARM_NO_LEADER, REPAIR_BLOCKED ->
+        return switch (finding.code().definition().delay()) {
+            case USUAL -> usual;
+            case NONE -> Duration.ZERO;
+            case LONG -> LONG_DELAY;
+            case NONE_WITHOUT_MAJORITY ->
                 causeFires && (presence.isMajorityMissing() || presence.areAllManagersDown()) ? Duration.ZERO : usual;
-            // Unless its cause is already firing, the host may only have been drained in preparation for maintenance.
-            case DATA_HOST_UNAVAILABLE -> causeFires ? Duration.ZERO : LONG_DELAY;
-            // The host still shows signs of life, or this agent has just started and has not connected to it yet.
-            case HOST_UNREACHABLE -> LONG_DELAY;
-            default -> usual;
+            case LONG_WITHOUT_CAUSE -> causeFires ? Duration.ZERO : LONG_DELAY;
         };
     }
 
@@ -320,7 +310,7 @@ public final class ProblemTracker {
             return mayBeHiddenByAnyHost(finding, report);
         }
         boolean dependsOnAllHosts =
-                finding.isError() ? isConflict(finding) : finding.code().scope() != FindingCode.Scope.HOST;
+                finding.isError() ? finding.is(Trait.CONFLICT) : finding.code().scope() != FindingCode.Scope.HOST;
         return dependsOnAllHosts && sources.stream().anyMatch(host -> isSilent(host, report));
     }
 
@@ -329,11 +319,7 @@ public final class ProblemTracker {
      * involved, so any missing report may be hiding it.
      */
     static boolean mayBeHiddenByAnyHost(Finding finding, ClusterReport report) {
-        return isConflict(finding) && report.presence().lacksReports();
-    }
-
-    private static boolean isConflict(Finding finding) {
-        return finding.code() == FindingCode.TWO_MASTERS || finding.code() == FindingCode.TWO_LEADERS;
+        return finding.is(Trait.CONFLICT) && report.presence().lacksReports();
     }
 
     /** Returns whether the report would contain the finding if it were still true. */
@@ -345,31 +331,24 @@ public final class ProblemTracker {
         // A recovery stops all tasks, and suppresses the resulting findings, so their absence proves nothing.
         boolean swarmIsKnown =
                 !report.isLeaderless() && !report.lacksServiceList() && !report.has(FindingCode.RECOVERY_IN_PROGRESS);
-        // Any manager can list the nodes and tasks, so this does not depend on the host that reported the finding.
-        boolean listsAreKnown = swarmIsKnown && (reporterResponds || presence.hasLeader());
-        boolean isStarting = has(FindingCode.SERVICE_STARTING, subject, report);
-        boolean isUnchecked = has(FindingCode.CHECK_PENDING, subject, report)
-                || has(FindingCode.CHECK_PENDING, Finding.SWARM, report);
+        boolean isChecked = finding.is(Trait.ABOUT_NODE)
+                ? !has(FindingCode.CHECK_PENDING, subject, report)
+                        && !has(FindingCode.CHECK_PENDING, Finding.SWARM, report)
+                : !has(FindingCode.SERVICE_STARTING, subject, report);
         return !presence.isIsolated()
-                && switch (finding.code()) {
-                    case HOST_UNREACHABLE -> !isReturnUnconfirmed(subject, report);
-                    case HOST_SLOW, NO_MASTER, TWO_MASTERS -> true;
-                    case DOCKER_DOWN ->
+                && switch (finding.code().definition().evidence()) {
+                    case ANY_REPORT -> true;
+                    case REPORTER -> reporterResponds;
+                    case SWARM -> reporterResponds && swarmIsKnown && isChecked;
+                    case ANY_MANAGER -> (reporterResponds || presence.hasLeader()) && swarmIsKnown && isChecked;
+                    case LEADER -> !report.isLeaderless();
+                    case DOCKER ->
                         reporterResponds && (presence.hasLeader() || !report.has(FindingCode.RECOVERY_IN_PROGRESS));
-                    case SWARM_NO_LEADER, REPAIR_BLOCKED, FENCE_CHECK_FAILED, RECOVERY_FAILED, TWO_LEADERS ->
-                        !report.isLeaderless();
-                    // After an hour, RESTART_PENDING replaces this finding, although Docker has still not been
+                    // After an hour, RESTART_PENDING replaces the finding, although Docker has still not been
                     // restarted.
-                    case RECOVERY_INCOMPLETE ->
+                    case DOCKER_RESTART ->
                         reporterResponds && swarmIsKnown && !has(FindingCode.RESTART_PENDING, subject, report);
-                    case SERVICE_DEGRADED, JOB_FAILED, DATA_HOST_UNAVAILABLE -> listsAreKnown && !isStarting;
-                    case NODE_DOWN -> listsAreKnown && !isUnchecked;
-                    case OVERLAY_BROKEN, OVERLAY_PACKETS_LOST, DOCKER_RULES_MISSING ->
-                        reporterResponds && swarmIsKnown && !isUnchecked;
-                    case RECOVERY_BLOCKED -> reporterResponds && swarmIsKnown;
-                    default ->
-                        reporterResponds
-                                && (finding.code().scope() == FindingCode.Scope.HOST || (swarmIsKnown && !isStarting));
+                    case HOST_RETURN -> !isReturnUnconfirmed(subject, report);
                 };
     }
 
@@ -396,12 +375,12 @@ public final class ProblemTracker {
     private Transition describe(Problem problem, ClusterReport report, Timestamp now) {
         Finding finding = problem.finding();
         if (problem.isFiring()) {
-            return new Transition(problem, finding.title(), /* returned= */ false, now.since(problem.since()));
+            return new Transition(problem, finding, /* returned= */ false, now.since(problem.since()));
         }
         return new Transition(
                 problem,
-                Transition.describeEnd(finding, firstTitles.getOrDefault(problem.key(), finding.title()), report),
-                Transition.describeReturn(finding, report.presence()).isPresent(),
+                Transition.confirmEnd(finding, report).orElse(firstFindings.getOrDefault(problem.key(), finding)),
+                Transition.hasReturned(finding, report.presence()),
                 now.since(problem.goneSince().orElse(now)));
     }
 }

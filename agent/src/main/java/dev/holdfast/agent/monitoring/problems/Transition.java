@@ -5,10 +5,10 @@ import dev.holdfast.agent.monitoring.status.ClusterReport.UnreachableReason;
 import dev.holdfast.agent.monitoring.status.Presence;
 import dev.holdfast.agent.monitoring.status.ServiceList;
 import dev.holdfast.agent.monitoring.status.SwarmMembership;
-import dev.holdfast.agent.runtime.text.HostCommands;
 import dev.holdfast.agent.runtime.text.Printable;
 import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.finding.Definition.Trait;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import java.time.Duration;
@@ -18,75 +18,77 @@ import java.util.Optional;
 /**
  * The start or the end of a problem, for the log and the history.
  *
- * @param title the statement of what has happened, without a final period
+ * @param finding what has started. For an end, this is the {@linkplain #confirmEnd confirmed} finding, or else the one
+ *     with which the problem began, so that it ends under the same name
  * @param returned whether a host or the leader is confirmed to be back
  * @param age how long ago it happened; the tracker confirms a change only after a delay
  */
-public record Transition(Problem problem, String title, boolean returned, Duration age) {
+public record Transition(Problem problem, Finding finding, boolean returned, Duration age) {
 
-    /** Describes the end of a problem if the lost host or leader is seen to be back, and returns empty otherwise. */
-    public static Optional<String> describeReturn(Finding finding, Presence presence) {
-        String subject = finding.subject();
-        if (finding.code() == FindingCode.HOST_UNREACHABLE
-                && presence.reports().anyMatch(host -> host.node().equals(subject))) {
-            return Optional.of(subject + " is reachable again");
-        }
-        if (finding.code() == FindingCode.SWARM_NO_LEADER && subject.equals(Finding.SWARM) && presence.hasLeader()) {
-            return Optional.of("The Swarm has a leader again");
-        }
-        return Optional.empty();
+    /** Returns whether the finding says that the whole Swarm has no leader. */
+    public static boolean isLostQuorum(Finding finding) {
+        return finding.code() == FindingCode.SWARM_NO_LEADER && finding.isAboutSwarm();
+    }
+
+    /** Returns whether the finding is about a lost host or leader that is seen to be back. */
+    public static boolean hasReturned(Finding finding, Presence presence) {
+        return finding.code() == FindingCode.HOST_UNREACHABLE
+                ? presence.reports().anyMatch(host -> host.node().equals(finding.subject()))
+                : isLostQuorum(finding) && presence.hasLeader();
     }
 
     /**
-     * Describes the end of a problem. If the report confirms a recovery, the text says so. Otherwise it only quotes the
-     * problem's title, because the operator may have accepted the fault or removed the affected object.
+     * Describes the end of a problem. Unless that has been confirmed, the text only quotes the problem's title, because
+     * the operator may have accepted the fault or removed the affected object.
      */
-    public static String describeEnd(Finding finding, String title, ClusterReport report) {
-        return describeReturn(finding, report.presence())
-                .or(() -> describeRecovery(finding, report))
-                .orElse("\"" + title + "\"");
+    public static String describeEnd(Finding finding, String title) {
+        return finding.resolvedTitle().orElse("\"" + title + "\"");
     }
 
-    private static Optional<String> describeRecovery(Finding finding, ClusterReport report) {
+    /** Returns the finding with how its problem has ended, if the report shows that. */
+    public static Optional<Finding> confirmEnd(Finding finding, ClusterReport report) {
         String subject = finding.subject();
-        if (finding.code().isServiceFault() || finding.code() == FindingCode.DATA_HOST_UNAVAILABLE) {
-            return report.serviceList().stream()
-                    .filter(ServiceList::current)
-                    .flatMap(list -> list.services().stream())
-                    .filter(service -> service.name().equals(subject))
-                    .findFirst()
-                    .filter(service -> service.state() == ServiceList.State.RUNNING)
-                    .map(_ -> subject + " is running normally again");
+        Optional<Finding> over = Optional.of(Finding.of(finding.code(), subject).with(Finding.CONFIRMED_OVER, true));
+        if (hasReturned(finding, report.presence())) {
+            return over;
         }
-        if (finding.code() == FindingCode.DOCKER_DOWN) {
-            return report.presence()
-                    .reports()
-                    .filter(host -> host.node().equals(subject))
-                    .flatMap(host ->
-                            host.swarm().flatMap(swarm -> swarm.lastPoll().state()).stream())
-                    .filter(state -> state == SwarmState.HAS_LEADER || state == SwarmState.WORKER)
-                    .findFirst()
-                    .map(_ -> "Docker is responding again on " + subject);
+        if (finding.is(Trait.SERVICE_FAULT)) {
+            return over.filter(_ -> isRunning(subject, report));
         }
         return switch (finding.code()) {
-            case HOST_UNREACHABLE -> describeAbsence(subject, report);
+            case DOCKER_DOWN -> over.filter(_ -> isInWorkingSwarm(subject, report));
+            case HOST_UNREACHABLE -> confirmAbsence(over.orElseThrow(), report);
             case NO_MASTER, VIP_NOT_SERVED ->
-                report.findOwner(subject).map(owner -> subject + " is available again on " + owner);
-            case NODE_NOT_REMOVED ->
-                Optional.of(subject + " has been removed from the Swarm").filter(_ -> isUnlisted(subject, report));
+                report.findOwner(subject).map(owner -> over.orElseThrow().with("owner", owner));
+            case NODE_NOT_REMOVED -> over.filter(_ -> isUnlisted(subject, report));
             default -> Optional.empty();
         };
     }
 
+    private static boolean isRunning(String name, ClusterReport report) {
+        return report.serviceList().stream()
+                .filter(ServiceList::current)
+                .flatMap(list -> list.services().stream())
+                .anyMatch(service -> service.name().equals(name) && service.state() == ServiceList.State.RUNNING);
+    }
+
+    private static boolean isInWorkingSwarm(String name, ClusterReport report) {
+        return report.presence()
+                .reports()
+                .filter(host -> host.node().equals(name))
+                .flatMap(host -> host.swarm().stream())
+                .anyMatch(swarm -> swarm.is(SwarmState.HAS_LEADER) || swarm.is(SwarmState.WORKER));
+    }
+
     /** The problem of a lost host also ends when the operator forgets the host, or puts it into maintenance mode. */
-    private static Optional<String> describeAbsence(String host, ClusterReport report) {
+    private static Optional<Finding> confirmAbsence(Finding over, ClusterReport report) {
         List<ClusterReport.Agent> members = report.agents().stream()
-                .filter(agent -> agent.isMember() && agent.name().equals(host))
+                .filter(agent -> agent.isMember() && agent.name().equals(over.subject()))
                 .toList();
         if (members.isEmpty()) {
-            return Optional.of(host + " has been removed from the Holdfast cluster");
+            return Optional.of(over.with("forgotten", true));
         }
-        return Optional.of(host + " is in maintenance mode")
+        return Optional.of(over.with("inMaintenance", true))
                 .filter(_ -> members.getFirst().isUnreachableBecause(UnreachableReason.MAINTENANCE));
     }
 
@@ -109,18 +111,15 @@ public record Transition(Problem problem, String title, boolean returned, Durati
      * Returns the details for the start of a problem. They are omitted for a lost host, because they only list possible
      * reasons.
      */
-    public Optional<String> detail() {
-        return problem.finding()
-                .detail()
-                .filter(_ -> isStart() && problem.finding().code() != FindingCode.HOST_UNREACHABLE);
+    public static Optional<String> detailOf(Finding finding) {
+        return finding.detail().filter(_ -> finding.code() != FindingCode.HOST_UNREACHABLE);
     }
 
     /** Returns the line for the log. */
     public String logLine() {
         String text = isStart()
-                ? "Problem: " + title + "." + TextFormat.prefixIfPresent(" ", detail())
-                : "Resolved: " + title + " (" + TextFormat.duration(age) + " ago).";
-        return Printable.line(HostCommands.adapt(text)) + " ["
-                + problem.finding().code().label() + "]";
+                ? "Problem: " + finding.title() + "." + TextFormat.prefixIfPresent(" ", detailOf(finding))
+                : "Resolved: " + describeEnd(finding, finding.title()) + " (" + TextFormat.duration(age) + " ago).";
+        return Printable.line(text) + " [" + problem.finding().code().label() + "]";
     }
 }

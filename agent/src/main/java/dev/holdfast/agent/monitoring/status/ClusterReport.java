@@ -321,6 +321,11 @@ public record ClusterReport(
         return findings().anyMatch(finding -> finding.code() == code);
     }
 
+    /** Returns whether any host reports that it has no leader, even if the others have one. */
+    public boolean reportsMissingLeader() {
+        return has(FindingCode.SWARM_NO_LEADER);
+    }
+
     /** Returns all agents except the local one. */
     public List<Agent> peers() {
         return agents.subList(1, agents.size());
@@ -365,7 +370,6 @@ public record ClusterReport(
     /** Returns whether there is a Swarm, and no host can list its nodes and services now. */
     public boolean isLeaderless() {
         boolean hasManager = presence().views().anyMatch(SwarmReport::isManager);
-        return !presence().hasLeader()
-                && (hasManager || has(FindingCode.SWARM_NO_LEADER) || has(FindingCode.DOCKER_DOWN));
+        return !presence().hasLeader() && (hasManager || reportsMissingLeader() || has(FindingCode.DOCKER_DOWN));
     }
 }

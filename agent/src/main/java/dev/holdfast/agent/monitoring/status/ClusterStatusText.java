@@ -3,6 +3,7 @@ package dev.holdfast.agent.monitoring.status;
 import dev.holdfast.agent.cluster.peers.PeersStatus;
 import dev.holdfast.agent.monitoring.status.AddressGroup.Member;
 import dev.holdfast.agent.monitoring.status.ClusterReport.Agent;
+import dev.holdfast.agent.runtime.text.HostCommands;
 import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.reason.LabeledEnum;
@@ -37,14 +38,14 @@ public final class ClusterStatusText {
         Optional<SwarmOverview> swarm = report.swarm();
         String problems =
                 verbose ? TextFormat.findings(report.problems()) : TextFormat.foldedFindings(report.problems());
-        return report.summary().map(summary -> summary + "\n\n").orElse("")
+        String overview = report.summary().map(summary -> summary + "\n\n").orElse("")
                 + TextFormat.table(List.of("VIP", "OWNER", "SINCE", "NEXT"), addressRows(report.agents(), clock))
                 + serviceAddresses + "\n"
                 + formatHosts(report.hosts(), swarm.isPresent())
                 + formatJoinHint(report)
                 + swarm.map(ClusterStatusText::formatSwarm).orElse("")
-                + (verbose && swarm.isPresent() ? "\n" + formatServices(report.serviceList()) : "")
-                + TextFormat.prefixIfPresent("\n", problems);
+                + (verbose && swarm.isPresent() ? "\n" + formatServices(report.serviceList()) : "");
+        return HostCommands.adapt(overview) + TextFormat.prefixIfPresent("\n", problems);
     }
 
     /** Explains why no other host is listed. Returns nothing if others are listed, or if a problem explains it. */

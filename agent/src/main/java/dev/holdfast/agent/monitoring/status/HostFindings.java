@@ -1,19 +1,16 @@
 package dev.holdfast.agent.monitoring.status;
 
 import dev.holdfast.agent.cluster.heal.HealerStatus;
-import dev.holdfast.agent.cluster.peers.PeersStatus;
 import dev.holdfast.agent.failover.track.TrackerEffect;
-import dev.holdfast.agent.runtime.text.TextFormat;
+import dev.holdfast.agent.runtime.text.HostCommands;
 import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.config.report.ConfigWarning.WarningReason;
-import dev.holdfast.swarm.core.finding.Advice;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.finding.Findings;
 import dev.holdfast.swarm.core.world.KnownPeers;
 import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
-import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.engine.status.InstanceStatus;
 import dev.holdfast.vrrp.engine.status.InstanceStatus.RejectedSender;
 import dev.holdfast.vrrp.engine.status.VipConflict;
@@ -31,8 +28,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Function;
-import java.util.stream.Collectors;
 
 /**
  * Derives this host's problems ({@link Finding}s) from its {@link AgentSnapshot}: VRRP faults, rejected advertisements,
@@ -89,68 +84,40 @@ public final class HostFindings {
                 .forEach(vrrp -> checkInstance(vrrp, List.of()));
         checkConfiguration(status.configuration());
         checkAdvertisementSigning();
-        status.peers().duplicateNames().forEach(this::addDuplicateName);
+        status.peers()
+                .duplicateNames()
+                .forEach((name, addresses) -> problems.add(
+                        Finding.of(FindingCode.DUPLICATE_NAME, name).with("addresses", addresses)));
         checkHooksAndAlerts();
         checkProcess(status.process());
         status.healing().ifPresent(this::checkSwarm);
         status.healing().stream()
                 .flatMap(healing -> healing.round().world().peerReports(KnownPeers.PRESENCE_TIMEOUT).stream())
                 .filter(report -> !report.isUnderstood())
-                .forEach(report -> problems.add(ClusterFindings.notUnderstood(report.agent())));
+                .forEach(report -> problems.add(Finding.of(FindingCode.AGENT_INCOMPATIBLE, report.agent())));
 
         Optional<World> world = status.healing().map(healing -> healing.round().world());
-        return Triage.ofHost(problems, status.plannedWork(), world).stream()
-                .map(problem -> problem.asLocal(status.node()))
+        return Triage.of(problems, status.plannedWork(), world).stream()
+                .map(problem -> problem.asLocal(status.node()).with(Finding.INSTALLATION, HostCommands.LOCAL.label()))
                 .sorted(Comparator.comparing(Finding::severity))
                 .toList();
     }
 
     private void checkHooksAndAlerts() {
         for (var hook : status.hooks().failing()) {
-            add(
-                    FindingCode.HOOK_FAILED,
-                    hook.subject(),
-                    "A hook failed on " + status.node(),
-                    "The " + hook.text() + ". Holdfast does not retry it, so its work may not have been done.");
+            problems.add(Finding.of(FindingCode.HOOK_FAILED, hook.subject()).with("failure", hook.text()));
         }
-        status.alerts().failing().forEach((receiver, error) -> {
-            String title = status.node() + " could not deliver its last notification via " + receiver;
-            add(
-                    FindingCode.ALERTS_FAILING,
-                    receiver,
-                    title,
-                    "You may miss alerts until this is fixed. Error: " + error + ".");
-        });
+        status.alerts()
+                .failing()
+                .forEach((receiver, error) -> problems.add(
+                        Finding.of(FindingCode.ALERTS_FAILING, receiver).with("error", error)));
     }
 
     private void checkProcess(AgentSnapshot.ProcessCounters process) {
-        for (String task : process.failingTasks()) {
-            String title = "A background task of Holdfast is failing on " + status.node();
-            add(FindingCode.CHECK_FAILED, task, title, "The agent keeps retrying the task " + task + ".");
-        }
+        process.failingTasks().forEach(task -> problems.add(Finding.of(FindingCode.CHECK_FAILED, task)));
         if (!process.httpOpen()) {
-            add(
-                    FindingCode.HTTP_BIND_FAILED,
-                    status.node(),
-                    "Holdfast cannot listen on its HTTP port on " + status.node(),
-                    "The status page and the metrics are unavailable on that host, probably because another program is using the port.");
+            problems.add(Finding.of(FindingCode.HTTP_BIND_FAILED, status.node()));
         }
-    }
-
-    private void add(FindingCode code, String subject, String title, String detail, String remedy) {
-        problems.add(new Finding(code, subject, title, detail, remedy));
-    }
-
-    private void add(FindingCode code, String subject, String title, String detail) {
-        problems.add(new Finding(code, subject, title, detail, Advice.remedyOn(code, status.node())));
-    }
-
-    private void addDuplicateName(String name, List<String> addresses) {
-        add(
-                FindingCode.DUPLICATE_NAME,
-                name,
-                "The hosts at " + TextFormat.joinWithAnd(addresses) + " are both named " + name,
-                "Holdfast counts them as one host, so the loss of either can go unnoticed. The usual cause is a cloned disk.");
     }
 
     private void checkAdvertisementSigning() {
@@ -158,11 +125,7 @@ public final class HostFindings {
                 .map(instance -> instance.vrrp().spec().hmac())
                 .allMatch(hmac -> hmac.isPresent() && hmac.get().mode() == HmacMode.ENFORCE);
         if (status.peers().awaitsSigning() && !enforcedEverywhere) {
-            add(
-                    FindingCode.ADVERTISEMENTS_UNSIGNED,
-                    "advertisements",
-                    "Unsigned VRRP advertisements are still accepted",
-                    "Any device on the network can take over the VIP.");
+            problems.add(Finding.of(FindingCode.ADVERTISEMENTS_UNSIGNED, "advertisements"));
         }
     }
 
@@ -171,11 +134,9 @@ public final class HostFindings {
         for (VipConflict conflict : vrrp.conflicts()) {
             boolean isFirstForAddress = reported.add(conflict.address());
             if (isFirstForAddress) {
-                String address = conflict.address().toString();
-                String title = status.node() + " and another device are both using VIP " + address;
-                String detail = "Clients may reach either of them. The other device has the MAC address "
-                        + conflict.mac() + ".";
-                add(FindingCode.VIP_CONFLICT, address, title, detail);
+                problems.add(
+                        Finding.of(FindingCode.VIP_CONFLICT, conflict.address().toString())
+                                .with("mac", conflict.mac().toString()));
             }
         }
     }
@@ -197,58 +158,34 @@ public final class HostFindings {
         // Rejected advertisements, as with a wrong token, are the likely cause of a conflict, so they are listed first.
         checkAddressConflicts(vrrp);
         if (vrrp.clock().isPresent()) {
-            String title = "The clocks of " + status.node() + " and another host differ";
-            add(
-                    FindingCode.CLOCK_SKEW,
-                    vrrp.spec().name(),
-                    title,
-                    "Signed VRRP advertisements show that " + vrrp.clock().get() + ".");
+            problems.add(Finding.of(FindingCode.CLOCK_SKEW, vrrp.spec().name())
+                    .with("vrrpEvidence", vrrp.clock().get().toString()));
         }
     }
 
     private void addFault(InstanceStatus vrrp, List<TrackerEffect> trackers) {
-        String name = vrrp.spec().name();
-        String cause = vrrp.faults().isEmpty() ? vrrp.reason().text() : String.join("; ", vrrp.faults());
-        String details = trackers.stream()
+        List<String> checks = trackers.stream()
                 .filter(TrackerEffect::fault)
                 .flatMap(effect -> effect.tracker().detail().stream())
-                .collect(Collectors.joining("; "));
-        String title = status.node() + " cannot own " + summarize(vrrp.spec().addresses());
-        String detail =
-                "VRRP instance " + name + " is in the FAULT state: " + cause + TextFormat.parenthesized(details) + ".";
-        add(FindingCode.INSTANCE_FAULT, name, title, detail);
+                .toList();
+        problems.add(aboutInstance(FindingCode.INSTANCE_FAULT, vrrp.spec())
+                .with("faults", vrrp.faults().isEmpty() ? List.of(vrrp.reason().text()) : vrrp.faults())
+                .with("checks", checks));
     }
 
     private void addNatProblem(InstanceSpec spec, RejectedSender sender) {
-        String title =
-                status.node() + " is rejecting VRRP advertisements for " + spec.name() + " from " + sender.host();
-        String detail =
-                "A NAT rule (SNAT or MASQUERADE) on the sender is probably rewriting their source address, so both hosts may own "
-                        + summarize(spec.addresses()) + ".";
-        String iptables = sender.host().family() == IpFamily.IPV6 ? "ip6tables" : "iptables";
-        // The remedy disables connection tracking, because a new NAT rule would not apply to an already tracked flow.
-        String remedy = "for chain in OUTPUT PREROUTING; do sudo " + iptables
-                + " -t raw -I $chain -p 112 -j CT --notrack; done   # on each host, to exempt VRRP from NAT; also add the rules to your saved firewall configuration";
-        add(FindingCode.ADVERTISEMENTS_REWRITTEN, spec.name(), title, detail, remedy);
+        problems.add(aboutInstance(FindingCode.ADVERTISEMENTS_REWRITTEN, spec)
+                .with("sender", sender.host().toString())
+                .with("ipv6", sender.host().family() == IpFamily.IPV6));
     }
 
     private void addRejectedAdvertisements(InstanceSpec spec, RejectedSender sender) {
-        String detail = describeRejection(sender, spec.name()) + ", so both hosts may own the VIP.";
-        String remedy;
-        if (status.peers().enabled() && WRONG_KEY_REASONS.contains(sender.reason())) {
-            remedy = "sudo holdfast join " + ownAddress() + "   # on " + sender.host()
-                    + ", to give it the same cluster token (in a container, set the same HOLDFAST_TOKEN);"
-                    + " if it is not one of your hosts, change its virtual router ID instead";
-        } else {
-            remedy = "sudoedit " + status.configuration().file()
-                    + "   # use the same VRRP settings on both hosts, and then run sudo holdfast reload";
-        }
-        add(
-                FindingCode.ADVERTISEMENTS_REJECTED,
-                spec.name(),
-                "VRRP advertisements for " + summarize(spec.addresses()) + " are being rejected",
-                detail,
-                remedy);
+        boolean needsToken = status.peers().enabled() && WRONG_KEY_REASONS.contains(sender.reason());
+        problems.add(aboutInstance(FindingCode.ADVERTISEMENTS_REJECTED, spec)
+                .with("sender", sender.host().toString())
+                .with("mismatch", describeRejection(sender, spec.name()))
+                .with("file", status.configuration().file())
+                .with("joinAddress", Optional.of(ownAddress()).filter(_ -> needsToken)));
     }
 
     /**
@@ -277,68 +214,53 @@ public final class HostFindings {
     }
 
     private static String describeRejection(RejectedSender sender, String instance) {
-        String host = sender.host() + " ";
         return switch (sender.reason()) {
-            case AUTH_TYPE, AUTH_DATA -> host + "uses a different password for " + instance;
-            case HMAC_MISSING -> host + "does not sign its advertisements for " + instance;
+            case AUTH_TYPE, AUTH_DATA -> "uses a different password for " + instance;
+            case HMAC_MISSING -> "does not sign its advertisements for " + instance;
             case HMAC_BAD, HMAC_UNKNOWN_KEY, HMAC_MALFORMED ->
-                host + "uses a different cluster token or signing key for " + instance;
-            case HMAC_REPLAY -> host + "sends replayed advertisements for " + instance;
-            case VERSION -> host + "uses a different VRRP version for " + instance;
-            case ADVERTISEMENT_INTERVAL, ZERO_INTERVAL ->
-                host + "uses a different advertisement interval for " + instance;
-            case UNKNOWN_PEER -> host + "is not a unicast peer of " + instance;
-            case ADDRESS_LIST -> host + "advertises different VIPs for " + instance;
-            case FOREIGN_ROUTER -> host + "uses the virtual router ID of " + instance + " for other addresses";
-            case DESTINATION -> host + "uses different multicast or unicast settings for " + instance;
-            case TTL -> host + "sends its advertisements for " + instance + " through a router (their TTL is not 255)";
-            case OWN_ADDRESS -> host + "is the source address of two hosts that send advertisements for " + instance;
-            default -> host + "sends malformed advertisements for " + instance;
+                "uses a different cluster token or signing key for " + instance;
+            case HMAC_REPLAY -> "sends replayed advertisements for " + instance;
+            case VERSION -> "uses a different VRRP version for " + instance;
+            case ADVERTISEMENT_INTERVAL, ZERO_INTERVAL -> "uses a different advertisement interval for " + instance;
+            case UNKNOWN_PEER -> "is not a unicast peer of " + instance;
+            case ADDRESS_LIST -> "advertises different VIPs for " + instance;
+            case FOREIGN_ROUTER -> "uses the virtual router ID of " + instance + " for other addresses";
+            case DESTINATION -> "uses different multicast or unicast settings for " + instance;
+            case TTL -> "sends its advertisements for " + instance + " through a router (their TTL is not 255)";
+            case OWN_ADDRESS -> "is the source address of two hosts that send advertisements for " + instance;
+            default -> "sends malformed advertisements for " + instance;
         };
     }
 
-    private static String summarize(List<VipAddress> addresses) {
-        if (addresses.isEmpty()) {
-            return "its VIPs";
-        }
-        return AddressGroup.summarize(
-                addresses.stream().map(vip -> vip.address().toString()).toList());
+    private static Finding aboutInstance(FindingCode code, InstanceSpec spec) {
+        List<String> vips =
+                spec.addresses().stream().map(vip -> vip.address().toString()).toList();
+        Finding finding = Finding.of(code, spec.name());
+        return vips.isEmpty() ? finding : finding.with("vips", AddressGroup.summarize(vips));
     }
 
     private void checkConfiguration(AgentSnapshot.Configuration configuration) {
-        if (configuration.reloadError().isPresent()) {
-            String title = "The configuration file on " + status.node() + " was rejected";
-            String detail =
-                    "The agent is still using its previous configuration, but may fail to start after a restart. See "
-                            + configuration.reloadError().get() + ".";
-            String remedy = "sudo holdfast reload   # on " + status.node()
-                    + "; correct the errors that it lists, and run it again";
-            add(FindingCode.CONFIGURATION_REJECTED, configuration.file(), title, detail, remedy);
-        }
+        configuration
+                .reloadError()
+                .ifPresent(position -> problems.add(Finding.of(FindingCode.CONFIGURATION_REJECTED, configuration.file())
+                        .with("position", position)));
         problems.addAll(configuration.container());
-        problems.addAll(ofWarnings(
-                configuration.warnings(), configuration.file(), status.node(), HostFindings::describeInPublic));
+        configuration
+                .warnings()
+                .forEach(warning -> ofWarning(warning, configuration.file()).ifPresent(problems::add));
     }
 
-    /** Says only where the warning is and of which kind, because the status is public and must not quote the file. */
-    private static String describeInPublic(ConfigWarning warning) {
-        return "See " + warning.position().with(warning.key()) + " ("
-                + warning.reason().name().toLowerCase(Locale.ROOT).replace('_', ' ')
-                + "). For details, run sudo holdfast doctor on that host.";
-    }
-
-    /** Returns a finding for each configuration warning that counts as a problem, with the given detail. */
-    public static List<Finding> ofWarnings(
-            List<ConfigWarning> warnings, String file, String host, Function<ConfigWarning, String> detail) {
-        return warnings.stream()
-                .filter(warning -> PROBLEM_WARNINGS.contains(warning.reason()))
-                .map(warning -> new Finding(
-                        codeFor(warning.reason()),
-                        warning.position().toString(),
-                        "The configuration on " + host + " has a problem",
-                        detail.apply(warning),
-                        "sudoedit " + file + " && sudo holdfast reload"))
-                .toList();
+    /**
+     * Returns the finding for a configuration warning, if that counts as a problem. It says only where the warning is
+     * and of which kind, because the status is public and must not quote the file.
+     */
+    public static Optional<Finding> ofWarning(ConfigWarning warning, String file) {
+        return Optional.of(warning.reason())
+                .filter(PROBLEM_WARNINGS::contains)
+                .map(reason -> Finding.of(codeFor(reason), warning.position().toString())
+                        .with("position", warning.position().with(warning.key()))
+                        .with("warning", reason.name().toLowerCase(Locale.ROOT).replace('_', ' '))
+                        .with("file", file));
     }
 
     private static FindingCode codeFor(WarningReason reason) {
@@ -350,13 +272,9 @@ public final class HostFindings {
         };
     }
 
-    /** Returns whether this host's agent created the finding with {@link #ofWarnings}. */
+    /** Returns whether this host's agent created the finding with {@link #ofWarning}. */
     public static boolean isLocalConfigWarning(Finding finding) {
-        return switch (finding.code()) {
-            case CONFIGURATION, SCRIPT_FORCES_SWARM, SCRIPT_NOT_RUN, SCRIPT_USES_KEEPALIVED ->
-                !finding.remote() && finding.host().isPresent();
-            default -> false;
-        };
+        return finding.value("warning").isPresent() && !finding.remote();
     }
 
     /** Returns whether the finding is about a new service VIP whose service is probably still being deployed. */
@@ -385,12 +303,7 @@ public final class HostFindings {
                         !awaitsFirstContainer(finding, healing.round().world()))
                 .forEach(problems::add);
         if (!status.peers().enabled() && healing.round().world().managers().size() > 1) {
-            add(
-                    FindingCode.NO_TOKEN,
-                    status.node(),
-                    status.node() + " has not joined the other hosts",
-                    PeersStatus.NO_TOKEN_WARNING + ".",
-                    PeersStatus.HOW_TO_JOIN);
+            problems.add(Finding.of(FindingCode.NO_TOKEN, status.node()));
         }
     }
 }

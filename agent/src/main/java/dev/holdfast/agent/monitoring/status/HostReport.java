@@ -9,8 +9,9 @@ import com.fasterxml.jackson.databind.annotation.JsonSerialize;
 import com.typesafe.config.Config;
 import dev.holdfast.agent.cluster.SettingStatus;
 import dev.holdfast.agent.cluster.peers.PeersStatus;
+import dev.holdfast.agent.runtime.text.HostCommands;
+import dev.holdfast.agent.runtime.text.Installation;
 import dev.holdfast.swarm.core.finding.Finding;
-import dev.holdfast.swarm.core.finding.RootCauses;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -21,7 +22,7 @@ import java.util.Optional;
  *
  * @param node the host's name in the cluster
  * @param version the version of Holdfast
- * @param problems the host's problems, with effects nested under their causes
+ * @param problems the host's problems, the most severe first
  * @param swarm the Swarm from this host's point of view; empty if Swarm monitoring is off
  * @param serviceList the Swarm's services; empty on a worker, and in a report to an agent that has not asked for them
  * @param alerts the delivery statistics of notifications; optional in a report from another host
@@ -50,8 +51,12 @@ public record HostReport(
         Optional<AgentSnapshot.ProcessCounters> process,
         @JsonUnwrapped Network network) {
 
-    /** The configuration in use. Its serious warnings are findings, and {@code holdfast check} prints all. */
-    public record Config(String file) {}
+    /**
+     * The configuration in use. Its serious warnings are findings, and {@code holdfast check} prints all.
+     *
+     * @param installation empty if another agent has reported one that this version does not know
+     */
+    public record Config(String file, Optional<Installation> installation) {}
 
     /**
      * The host's own addresses, excluding VIPs.
@@ -63,12 +68,12 @@ public record HostReport(
 
     /** Creates this host's report from a snapshot of its agent. */
     public static HostReport of(AgentSnapshot status, Network network) {
-        List<Finding> problems = RootCauses.group(HostFindings.of(status));
+        List<Finding> problems = HostFindings.of(status);
         return new HostReport(
                 status.node(),
                 status.version(),
                 problems,
-                new Config(status.configuration().file()),
+                new Config(status.configuration().file(), Optional.of(HostCommands.LOCAL)),
                 VrrpReport.of(status),
                 status.healing().map(SwarmReport::of),
                 status.healing()

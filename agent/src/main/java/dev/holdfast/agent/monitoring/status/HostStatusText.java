@@ -9,9 +9,11 @@ import static dev.holdfast.agent.runtime.text.TextFormat.table;
 import dev.holdfast.agent.cluster.peers.PeersStatus;
 import dev.holdfast.agent.failover.track.TrackerEffect;
 import dev.holdfast.agent.failover.track.TrackerStatus;
+import dev.holdfast.agent.runtime.text.HostCommands;
 import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.swarm.core.address.ServiceAddress;
 import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.finding.RootCauses;
 import dev.holdfast.vrrp.engine.status.EngineStatus.GroupStatus;
 import java.time.Clock;
 import java.util.List;
@@ -44,7 +46,16 @@ public final class HostStatusText {
         vrrp.startsAt()
                 .ifPresent(time -> text.append("\nNo instance becomes MASTER before "
                         + TextFormat.localTime(time, clock) + " (startup-delay)\n"));
-        text.append(prefixIfPresent("\n", TextFormat.findings(report.problems())));
+        return text
+                + prefixIfPresent("\n", TextFormat.findings(RootCauses.group(report.problems())))
+                + HostCommands.adapt(
+                        formatDetails(report, clock),
+                        report.config().installation().orElse(HostCommands.LOCAL));
+    }
+
+    private static String formatDetails(HostReport report, Clock clock) {
+        VrrpReport vrrp = report.vrrp();
+        StringBuilder text = new StringBuilder();
         vrrp.instances().forEach(instance -> text.append(formatDetails(instance)));
         vrrp.strayRejects()
                 .forEach((interfaceName, reasons) -> text.append(lineIfPresent(

@@ -2,24 +2,20 @@ package dev.holdfast.agent.monitoring.status;
 
 import dev.holdfast.agent.monitoring.status.ClusterReport.Agent;
 import dev.holdfast.agent.runtime.text.TextFormat;
-import dev.holdfast.swarm.core.cluster.Excerpt;
 import dev.holdfast.swarm.core.cluster.Manager;
-import dev.holdfast.swarm.core.finding.Advice;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.rules.Rules;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
 /**
- * Explains, for {@link ClusterFindings}, what Holdfast will do about a Swarm without a leader. The texts promise only
- * what the responsible manager has planned. That plan may come from another host and is then untrusted, so the
- * suggested commands are always taken from {@link Advice}.
+ * Works out, for {@link ClusterFindings}, what Holdfast will do about a Swarm without a leader. The findings promise
+ * only what the responsible manager has planned.
  *
  * <p>The <em>responsible</em> manager is the one that decides whether to force a new cluster: the MASTER, or the
  * manager to which the MASTER has delegated the recovery.
@@ -28,50 +24,50 @@ final class QuorumFindings {
 
     private QuorumFindings() {}
 
-    /** Completes one host's finding that it has no leader with what the other hosts know. */
-    static Finding explain(Finding noLeader, Presence presence) {
-        String host = noLeader.host().orElse("");
+    /**
+     * Completes one host's finding that it has no leader with what the other hosts know, or drops it if it is expected.
+     * Returns any other finding unchanged.
+     */
+    static Optional<Finding> complete(Finding finding, Presence presence) {
+        if (finding.code() != FindingCode.SWARM_NO_LEADER) {
+            return Optional.of(finding);
+        }
+        String host = finding.host().orElse("");
         Optional<Agent> hostWithLeader = presence.findHostWithLeader();
         if (hostWithLeader.isPresent()) {
-            return noLeader.reworded(
-                    host,
-                    host + " has no contact with the Swarm's leader",
-                    Optional.of(hostWithLeader.get().name() + " can reach the leader."));
+            // Only this one host has lost contact with the leader, which is expected in maintenance mode.
+            return Optional.of(finding.withSubject(host)
+                            .with("hostWithLeader", hostWithLeader.get().name()))
+                    .filter(_ -> presence.reports()
+                            .noneMatch(report ->
+                                    report.maintenance() && report.node().equals(host)));
         }
-        if (presence.isIsolated()) {
-            return noLeader.reworded(Finding.SWARM, host + " has no contact with a Swarm leader", Optional.empty())
-                    .failingOn(List.of(host));
-        }
-        // The whole Swarm has no leader. Add what Holdfast is going to do, and what the operator can do.
+        Finding ofSwarm = finding.withSubject(Finding.SWARM);
+        return Optional.of(
+                presence.isIsolated()
+                        ? ofSwarm.with("isolated", true).failingOn(List.of(host))
+                        : withOutlook(ofSwarm, presence).failingOn(findManagerHosts(presence)));
+    }
+
+    /** Adds what Holdfast is going to do about a Swarm without a leader, and where the operator can intervene. */
+    private static Finding withOutlook(Finding noLeader, Presence presence) {
         Optional<Agent> responsible = presence.findResponsibleManager();
-        // The original advice, to check that the managers are up and connected, is kept only if no host is lost.
-        List<String> remedy = new ArrayList<>(presence.lost().isEmpty() ? noLeader.remedy() : List.of());
+        Finding finding = noLeader.with("hostsLost", !presence.lost().isEmpty())
+                .with(
+                        "degradedServices",
+                        responsible.map(QuorumFindings::findDegradedServices).orElse(List.of()));
         Optional<Agent> manualHost = presence.findHostAwaitingOperator();
-        String outlook;
         if (manualHost.isPresent()) {
-            outlook = " The tasks of the lost hosts are not replaced."
-                    + " Holdfast will not force a new cluster by itself, because the policy on "
-                    + manualHost.get().name() + " is manual.";
-            remedy.add(Advice.remedy(Reason.POLICY_MANUAL).orElseThrow() + "   # on "
-                    + chooseHostToForce(presence).name());
-        } else {
-            outlook = responsible
-                    .map(agent -> describePlan(agent, presence.now()))
-                    .orElse("");
-            // An obstacle gets a finding of its own from of(), which carries the remedy.
-            responsible
-                    .filter(agent -> !reportsObstacle(agent))
-                    .flatMap(QuorumFindings::remedyOn)
-                    .ifPresent(remedy::add);
+            return finding.with("manualPolicyOn", manualHost.get().name())
+                    .with(Finding.REASON, Reason.POLICY_MANUAL.label())
+                    .with(Finding.RUN_ON, chooseHostToForce(presence).name());
         }
-        String lostReplicas =
-                responsible.map(QuorumFindings::describeLostReplicas).orElse("");
-        return noLeader.reworded(
-                        Finding.SWARM,
-                        noLeader.title(),
-                        noLeader.detail().map(detail -> detail + outlook + lostReplicas))
-                .withRemedy(remedy)
-                .failingOn(findManagerHosts(presence));
+        if (responsible.isEmpty()) {
+            return finding;
+        }
+        Finding planned = withPlan(finding, responsible.get(), presence.now());
+        // An obstacle gets a finding of its own from of(), which carries the remedy.
+        return reportsObstacle(responsible.get()) ? planned : withAdvice(planned, responsible.get());
     }
 
     /** Returns the hosts whose failure can cost the Swarm its leader, or all hosts if the managers are unknown. */
@@ -91,24 +87,21 @@ final class QuorumFindings {
             return List.of();
         }
         if (presence.areAllManagersDown()) {
-            return List.of(new Finding(
-                            FindingCode.SWARM_NO_LEADER,
-                            Finding.SWARM,
-                            "No Swarm manager is reachable",
-                            "Swarm cannot start or reschedule tasks until a manager returns. Holdfast cannot recover it, because workers have no copy of the Swarm state.",
-                            List.of())
+            return List.of(Finding.of(FindingCode.SWARM_NO_LEADER, Finding.SWARM)
+                    .with("noManagers", true)
                     .failingOn(findManagerHosts(presence)));
         }
         return presence.findResponsibleManager().stream()
                 .filter(QuorumFindings::reportsObstacle)
-                .map(responsible -> new Finding(
-                        planOf(responsible).hasReason(Reason.FENCE_CHECK_FAILED)
-                                ? FindingCode.FENCE_CHECK_FAILED
-                                : FindingCode.REPAIR_BLOCKED,
-                        Rules.FORCE.label(),
-                        responsible.name() + " cannot recover the Swarm automatically",
-                        "Reason: " + planOf(responsible).explanation() + ".",
-                        remedyOn(responsible).stream().toList()))
+                .map(responsible -> {
+                    PlanReport plan = planOf(responsible);
+                    FindingCode code = plan.hasReason(Reason.FENCE_CHECK_FAILED)
+                            ? FindingCode.FENCE_CHECK_FAILED
+                            : FindingCode.REPAIR_BLOCKED;
+                    return withAdvice(Finding.of(code, Rules.FORCE.label()), responsible)
+                            .with("recovery", true)
+                            .with("explanation", plan.explanation());
+                })
                 .toList();
     }
 
@@ -136,49 +129,46 @@ final class QuorumFindings {
         return responsible.swarm().orElseThrow().forcePlan();
     }
 
-    private static Optional<String> remedyOn(Agent responsible) {
-        return responsible.swarm().flatMap(SwarmReport::remedy).map(remedy -> remedy + "   # on " + responsible.name());
+    private static Finding withAdvice(Finding finding, Agent responsible) {
+        return finding.with(Finding.RUN_ON, responsible.name())
+                .with(
+                        Finding.REASON,
+                        responsible
+                                .swarm()
+                                .flatMap(SwarmReport::reasonForAdvice)
+                                .map(Reason::label));
     }
 
     /**
      * Names the services that have lost replicas while Holdfast waits for the missing managers. The operator may want
      * to skip the wait for their sake, although every service is still running.
      */
-    private static String describeLostReplicas(Agent responsible) {
-        List<String> names = responsible
+    private static List<String> findDegradedServices(Agent responsible) {
+        return responsible
                 .swarm()
                 .flatMap(SwarmReport::services)
+                .filter(_ -> waitsForHosts(planOf(responsible)))
                 .map(ServicesReport::degraded)
                 .orElse(List.of());
-        return names.isEmpty() || !waitsForHosts(planOf(responsible))
-                ? ""
-                : " " + Excerpt.join(", ", names) + (names.size() == 1 ? " has" : " have")
-                        + " lost replicas, and a proxy may still send requests to them.";
     }
 
-    private static String describePlan(Agent responsible, Instant now) {
+    private static Finding withPlan(Finding finding, Agent responsible, Instant now) {
         SwarmReport swarm = responsible.swarm().orElseThrow();
         if (!swarm.policy().repairsAutomatically()) {
-            return " Holdfast will not recover it, because the policy is observe.";
+            return finding.with("observing", true);
         }
         PlanReport plan = swarm.forcePlan();
         if (plan.runs(Action.FORCE)) {
-            return " " + responsible.name()
-                    + " is now forcing a new cluster, which restarts Docker and the containers on that host.";
+            return finding.with("forcingHost", responsible.name());
         }
-        return plan.waitingUntil()
+        Optional<String> wait = plan.waitingUntil()
                 .filter(_ -> plan.isWait() && !swarm.isUndecided())
                 .map(until ->
-                        TextFormat.roughDuration(now.until(until).toSeconds() - responsible.clockSkewSeconds() + 1))
-                .map(time -> " Holdfast will wait up to " + time + " more" + describeWait(plan))
-                .orElse("");
-    }
-
-    private static String describeWait(PlanReport plan) {
+                        TextFormat.roughDuration(now.until(until).toSeconds() - responsible.clockSkewSeconds() + 1));
         return waitsForHosts(plan)
-                ? " for the other managers, and then force a new cluster."
-                : " before it forces a new cluster"
-                        + plan.reason().map(reason -> ": " + reason.text()).orElse("") + ".";
+                ? finding.with("waitForManagers", wait)
+                : finding.with("otherWait", wait)
+                        .with("waitReason", plan.reason().map(Reason::text).orElse(plan.explanation()));
     }
 
     private static boolean waitsForHosts(PlanReport plan) {

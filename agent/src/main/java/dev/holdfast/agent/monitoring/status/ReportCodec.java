@@ -13,8 +13,6 @@ import com.fasterxml.jackson.databind.SerializerProvider;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.agent.runtime.text.JsonCodec;
 import dev.holdfast.agent.runtime.text.Printable;
-import dev.holdfast.swarm.core.finding.Advice;
-import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.host.StateDirectory;
 import java.io.IOException;
 import java.util.List;
@@ -46,8 +44,8 @@ public final class ReportCodec {
     private ReportCodec() {}
 
     /**
-     * Parses another host's report. All suggested commands are replaced with generic advice, because operators paste
-     * them into a root shell.
+     * Parses another host's report. Its findings are marked as remote, whatever it claims, so that
+     * none of the commands that it suggests reach an operator.
      *
      * @param name the host's name from its TLS certificate, which overrides the name in the report
      * @throws IOException if the JSON is not a valid report or exceeds the limits
@@ -56,12 +54,16 @@ public final class ReportCodec {
         if (!(JsonCodec.mapStrings(BOUNDED_MAPPER.readTree(json), Printable::shortLine) instanceof ObjectNode status)) {
             throw new IOException("not an object");
         }
-        truncateArray(status, "problems", ClusterFindings.MAX_PER_HOST);
-        String advice = Advice.remedy(FindingCode.OTHER, name);
-        status.findParents("remedy").stream()
-                .filter(parent -> parent.hasNonNull("remedy")
-                        && !"".equals(parent.get("remedy").textValue()))
-                .forEach(parent -> ((ObjectNode) parent).put("remedy", advice));
+        List<ObjectNode> problems = status.path("problems")
+                .valueStream()
+                .filter(JsonNode::isObject)
+                .limit(ClusterFindings.MAX_PER_HOST)
+                .map(problem -> ((ObjectNode) problem)
+                        .put("host", name)
+                        .put("remote", true)
+                        .<ObjectNode>without("effects"))
+                .toList();
+        status.putArray("problems").addAll(problems);
         return JsonCodec.read(status.put("node", name), HostReport.class);
     }
 
@@ -86,10 +88,11 @@ public final class ReportCodec {
      * updates.
      */
     public static PageJson writeForPage(ClusterReport report, List<? extends Record> history) {
-        ObjectNode cluster = (ObjectNode) JsonCodec.toTree(report);
+        ObjectNode cluster = (ObjectNode) JsonCodec.toTreeForDisplay(report);
         cluster.set(
                 "history",
-                JsonCodec.toTree(history.subList(Math.max(0, history.size() - MAX_PAGE_EVENTS), history.size())));
+                JsonCodec.toTreeForDisplay(
+                        history.subList(Math.max(0, history.size() - MAX_PAGE_EVENTS), history.size())));
         for (JsonNode status : cluster.findValues("status")) {
             ((ObjectNode) status).remove("process");
             status.withObjectProperty("swarm").remove("observedAt");
@@ -98,11 +101,6 @@ public final class ReportCodec {
         return new PageJson(
                 cluster.toString(),
                 StateDirectory.checksum(cluster.without("at").toString()));
-    }
-
-    private static void truncateArray(ObjectNode status, String key, int maxSize) {
-        List<JsonNode> first = status.path(key).valueStream().limit(maxSize).toList();
-        status.putArray(key).addAll(first);
     }
 
     /** Writes a missing Swarm report as {@code {"enabled": false}}. */

@@ -10,6 +10,7 @@ import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.data.PinCandidate;
+import dev.holdfast.swarm.core.finding.Definition.Trait;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.reason.LabeledEnum;
 import dev.holdfast.swarm.core.services.TaskCheck;
@@ -161,8 +162,7 @@ public record ServiceList(boolean current, List<Service> services, int omitted) 
         var runningOf = SwarmTask.byService(
                 TaskCheck.runningTasks(world.docker().snapshot().orElseThrow(), workload));
         Set<String> faulty = problems.stream()
-                .flatMap(Finding::flatten)
-                .filter(finding -> finding.isProblem() && finding.code().isServiceFault())
+                .filter(finding -> finding.isProblem() && finding.is(Trait.SERVICE_FAULT))
                 .map(Finding::subject)
                 .collect(Collectors.toSet());
         var tasksOf = SwarmTask.byService(workload.tasks());

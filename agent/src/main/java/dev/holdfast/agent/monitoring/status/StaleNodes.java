@@ -2,6 +2,7 @@ package dev.holdfast.agent.monitoring.status;
 
 import dev.holdfast.agent.cluster.peers.PeersStatus;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
+import dev.holdfast.swarm.core.finding.Definition.Trait;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.peer.Member;
@@ -38,13 +39,9 @@ public record StaleNodes(World world, List<Member> members) {
 
     /** Returns whether the finding is only about stale nodes, for which {@link #findings} has a note instead. */
     boolean explains(Finding finding) {
-        Stream<TaskMap.Node> named = nodes().filter(node -> node.host().equals(finding.subject()));
-        return switch (finding.code()) {
-            case NODE_DOWN, NODE_RETURN_UNPROTECTED ->
-                areAllStale(named.filter(node -> node.downSince().isPresent()));
-            case OVERLAY_BROKEN, NODE_ON_HOLD -> areAllStale(named);
-            default -> false;
-        };
+        return finding.is(Trait.ABOUT_NODE)
+                && areAllStale(nodes().filter(node -> node.host().equals(finding.subject()))
+                        .filter(node -> node.downSince().isPresent() || !finding.is(Trait.ABOUT_DOWN_NODE)));
     }
 
     private boolean areAllStale(Stream<TaskMap.Node> nodes) {
@@ -61,23 +58,12 @@ public record StaleNodes(World world, List<Member> members) {
     private Finding describe(TaskMap.Node node, SwarmNode listed) {
         boolean nameIsUnique =
                 nodes().filter(other -> other.host().equals(node.host())).count() == 1;
-        String name = nameIsUnique ? node.host() : node.id();
-        String title = nameIsUnique
-                ? "The Swarm still lists " + name + ", which is down and is not a member of the Holdfast cluster"
-                : "The Swarm still lists an old node entry for " + node.host();
-        String where = "   # on a manager" + (nameIsUnique ? ", if " + name + " is gone for good" : "");
-        String remove = "sudo docker node rm " + name;
-        if (!listed.isManagerByRole()) {
-            return new Finding(FindingCode.NODE_NOT_REMOVED, name, title, remove + where).asNote();
-        }
-        return new Finding(
-                FindingCode.NODE_NOT_REMOVED,
-                name,
-                title,
-                listed.isOutsideRaft()
-                        ? "It still has the manager role."
-                        : "It is a manager, so it counts toward the quorum and reduces the fault tolerance.",
-                List.of("sudo docker node demote " + name + where, remove));
+        Finding finding = nameIsUnique
+                ? Finding.of(FindingCode.NODE_NOT_REMOVED, node.host())
+                : Finding.of(FindingCode.NODE_NOT_REMOVED, node.id()).with("oldEntryOf", node.host());
+        return listed.isManagerByRole()
+                ? finding.with("manager", true).with("outsideRaft", listed.isOutsideRaft())
+                : finding.asNote();
     }
 
     /** Returns whether one of the cases in the class comment applies to the node. */

@@ -235,10 +235,15 @@ public record SwarmReport(
      * about the reason in {@link #forcePlan}.
      */
     Optional<String> remedy() {
+        return reasonForAdvice().flatMap(Advice::forForce);
+    }
+
+    /** Returns the reason that {@link #remedy} is about. */
+    Optional<Reason> reasonForAdvice() {
         boolean manualRecoveryIsBlocked = policy == RecoveryPolicy.MANUAL && reportsObstacle();
         boolean adviseOnPolicy = is(SwarmState.NO_LEADER) && !manualRecoveryIsBlocked;
         Optional<Reason> policyReason = policy.reasonNotToForce().filter(_ -> adviseOnPolicy);
-        return policyReason.or(forcePlan::reason).flatMap(Advice::remedy);
+        return policyReason.or(forcePlan::reason);
     }
 
     /**

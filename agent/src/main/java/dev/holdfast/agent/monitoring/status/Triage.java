@@ -1,10 +1,9 @@
 package dev.holdfast.agent.monitoring.status;
 
-import dev.holdfast.swarm.core.cluster.Excerpt;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
+import dev.holdfast.swarm.core.finding.Definition.Trait;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
-import dev.holdfast.swarm.core.finding.RootCauses;
 import dev.holdfast.swarm.core.peer.Member;
 import dev.holdfast.swarm.core.services.ServiceHealth;
 import dev.holdfast.swarm.core.services.TaskHistory;
@@ -20,28 +19,11 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Decides whether a finding is a real problem, is expected, or is caused by another finding. An expected finding, for
- * example about a host that is rebooting, becomes a note or is dropped. {@link RootCauses} has the table of causes and
- * effects.
- *
- * <p>Triage has two passes: {@link #ofHost} on the host that made the findings, and {@link #ofCluster} on the combined
- * findings of all hosts. All views and the problem tracker work with its result.
+ * Decides whether a finding is a real problem or is expected, for example because a host is rebooting. An expected
+ * finding becomes a note or is dropped. Triage runs on the host that made the findings, because it needs the placement
+ * of the services, which the host's report does not include.
  */
 final class Triage {
-
-    /**
-     * Every forced recovery causes these findings for a while. They are only reported if they outlast the recovery, or
-     * if it stalls.
-     */
-    private static final Set<FindingCode> SIDE_EFFECTS_OF_RECOVERY = Set.of(
-            FindingCode.DOCKER_DOWN,
-            FindingCode.SWARM_NO_LEADER,
-            FindingCode.SWARM_NODE_UNHEALTHY,
-            FindingCode.OVERLAY_BROKEN,
-            FindingCode.DOCKER_RULES_MISSING,
-            FindingCode.SERVICE_UNREACHABLE,
-            FindingCode.SERVICE_DEGRADED,
-            FindingCode.JOB_FAILED);
 
     /** How long a busy host may need to start its tasks after its return. */
     private static final Duration RETURN_TIME = Duration.ofMinutes(10);
@@ -68,43 +50,17 @@ final class Triage {
         this.stale = world.filter(World::hasLeader).map(known -> new StaleNodes(known, planned.members()));
     }
 
-    /**
-     * Triages this host's findings. This must run on the host itself, because it needs the placement of the services,
-     * which the host's report does not include.
-     */
-    static List<Finding> ofHost(List<Finding> findings, PlannedWork planned, Optional<World> world) {
+    /** Returns the findings that remain, together with reminders about planned work that is not finished. */
+    static List<Finding> of(List<Finding> findings, PlannedWork planned, Optional<World> world) {
         Triage triage = new Triage(planned, world);
         boolean recovering = findings.stream().anyMatch(finding -> finding.code() == FindingCode.RECOVERY_IN_PROGRESS);
         Stream<Finding> triaged = findings.stream()
-                .filter(finding -> !(recovering && SIDE_EFFECTS_OF_RECOVERY.contains(finding.code())))
+                .filter(finding -> !(recovering && finding.is(Trait.EXPECTED_IN_RECOVERY)))
                 .filter(finding -> !triage.isPlanned(finding))
                 .filter(finding ->
                         triage.stale.filter(nodes -> nodes.explains(finding)).isEmpty())
                 .map(triage::downgradeIfHarmless);
         return Stream.concat(triaged, triage.reminders()).toList();
-    }
-
-    /** Triages the findings of all hosts, and returns the root causes with their effects. */
-    static List<Finding> ofCluster(List<Finding> findings, Presence presence) {
-        return RootCauses.group(findings.stream()
-                .filter(finding -> switch (finding.code()) {
-                    // An operator who takes a host out of service accepts that a VIP may have no failover target.
-                    case NO_FAILOVER_TARGET -> !presence.hasPlannedWork();
-                    // Ignore a host in maintenance mode that has lost contact with the leader. The subject is only a
-                    // host name if the Swarm itself has a leader.
-                    case SWARM_NO_LEADER ->
-                        presence.reports()
-                                .noneMatch(host ->
-                                        host.maintenance() && host.node().equals(finding.subject()));
-                    // An isolated host cannot assess the other hosts.
-                    case NODE_DOWN, OVERLAY_BROKEN, OVERLAY_PACKETS_LOST, SERVICE_UNREACHABLE -> !presence.isIsolated();
-                    default -> true;
-                })
-                // Drop the recommended actions on an isolated host, because neither another witness nor starting the
-                // managers would help.
-                .map(finding ->
-                        presence.isIsolated() && finding.host().isPresent() ? finding.withRemedy(List.of()) : finding)
-                .toList());
     }
 
     /** Returns whether the finding is an expected result of maintenance or of a planned absence. */
@@ -113,18 +69,12 @@ final class Triage {
             return true;
         }
         List<String> absentHosts = absentNodes.stream().map(TaskMap.Node::host).toList();
-        return switch (finding.code()) {
+        if (finding.code() == FindingCode.NO_FAULT_TOLERANCE) {
             // Here, failsOn lists the managers that are unhealthy or outside Raft.
-            case NO_FAULT_TOLERANCE ->
-                planned.inMaintenance() || (!finding.failsOn().isEmpty() && absentHosts.containsAll(finding.failsOn()));
-            case NODE_DOWN,
-                    CHECK_PENDING,
-                    OVERLAY_BROKEN,
-                    DOCKER_RULES_MISSING,
-                    OVERLAY_PACKETS_LOST,
-                    NODE_RETURN_UNPROTECTED -> absentHosts.contains(finding.subject());
-            default -> false;
-        };
+            return planned.inMaintenance()
+                    || (!finding.failsOn().isEmpty() && absentHosts.containsAll(finding.failsOn()));
+        }
+        return finding.is(Trait.EXPECTED_IN_ABSENCE) && absentHosts.contains(finding.subject());
     }
 
     /**
@@ -133,15 +83,15 @@ final class Triage {
      */
     private Finding downgradeIfHarmless(Finding finding) {
         if (finding.code() == FindingCode.INSTANCE_FAULT && isDrained()) {
-            return finding.asNote().withRemedy(List.of());
+            return finding.asNote().withoutRemedy();
         }
-        if (!finding.code().isServiceFault()) {
+        if (!finding.is(Trait.SERVICE_FAULT)) {
             return finding;
         }
         Optional<TaskMap.Service> service = taskMap.findService(finding.subject());
         if (finding.code() != FindingCode.SERVICE_UNREACHABLE
                 && service.filter(this::waitsForPlannedWork).isPresent()) {
-            return finding.asTemporaryNote().withRemedy(List.of());
+            return finding.asTemporaryNote().withoutRemedy();
         }
         // While a host reboots, services on other hosts may fail too, because they depend on a service that is pinned
         // to it. This host is excluded, because after a restart it is listed as absent until it has reached a peer.
@@ -236,12 +186,8 @@ final class Triage {
         if (names.isEmpty()) {
             return Optional.empty();
         }
-        return Optional.of(new Finding(
-                FindingCode.HOST_IN_MAINTENANCE,
-                node.host(),
-                node.host() + " is in maintenance",
-                "These services are down while it is off or drained: " + Excerpt.join(", ", names) + ".",
-                List.of()));
+        return Optional.of(
+                Finding.of(FindingCode.HOST_IN_MAINTENANCE, node.host()).with("services", names));
     }
 
     /**
@@ -261,20 +207,8 @@ final class Triage {
      * only this host. Cluster-wide problems are still reported, because this host may be the only one left.
      */
     private static boolean isExpectedInMaintenance(FindingCode code) {
-        return switch (code) {
-            // These describe the reporting host's own Docker daemon, network or ports, whatever their scope is.
-            case DOCKER_DOWN,
-                    SWARM_NODE_UNHEALTHY,
-                    OVERLAY_BROKEN,
-                    SERVICE_UNREACHABLE,
-                    PORTS_UNREACHABLE,
-                    VIP_UNUSABLE,
-                    HTTP_BIND_FAILED -> true;
-            // Maintenance often ends with a restart, and the agent would not start with an invalid configuration.
-            case CONFIGURATION_REJECTED -> false;
-            // For the rest the scope decides: CLUSTER means that all hosts report one and the same problem.
-            default -> code.scope() != FindingCode.Scope.CLUSTER;
-        };
+        return code.is(Trait.EXPECTED_IN_MAINTENANCE)
+                || (code.scope() != FindingCode.Scope.CLUSTER && !code.is(Trait.REPORTED_IN_MAINTENANCE));
     }
 
     /**

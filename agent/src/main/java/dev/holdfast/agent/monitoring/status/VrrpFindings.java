@@ -6,9 +6,7 @@ import dev.holdfast.agent.monitoring.status.ClusterReport.Agent;
 import dev.holdfast.agent.monitoring.status.ClusterReport.UnreachableReason;
 import dev.holdfast.agent.monitoring.status.InstanceReport.TransportMode;
 import dev.holdfast.agent.runtime.DefaultPaths;
-import dev.holdfast.agent.runtime.text.Printable;
 import dev.holdfast.config.TrackerKind;
-import dev.holdfast.swarm.core.finding.Advice;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.world.KnownPeers;
@@ -23,7 +21,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -52,29 +49,9 @@ final class VrrpFindings {
     private final Presence presence;
     private final Instant now;
     private final long unreachableCount;
-    private final Map<Template, List<AddressGroup>> groupsByProblem = new LinkedHashMap<>();
 
-    /** A finding without its VIPs, which {@link #toFinding} appends to the title. */
-    private record Template(FindingCode code, String title, String detail, String remedy) {
-        Finding toFinding(List<AddressGroup> groups) {
-            List<String> addresses =
-                    groups.stream().flatMap(group -> group.addresses().stream()).toList();
-            // RootCauses looks up the subject of a possible effect in failsOn. That subject is a VIP for an address
-            // conflict, but an instance name for rejected advertisements, so both are listed.
-            Stream<String> instances = groups.stream()
-                    .flatMap(group -> group.members().stream())
-                    .map(member -> member.instance().name());
-            return new Finding(
-                            code,
-                            addresses.getFirst(),
-                            Printable.shortLine(title + AddressGroup.summarize(addresses)),
-                            Printable.shortLine(detail),
-                            remedy)
-                    .failingOn(Stream.concat(addresses.stream(), instances)
-                            .distinct()
-                            .toList());
-        }
-    }
+    /** The affected groups, by finding. The findings still lack their VIPs, which {@link #withVips} adds. */
+    private final Map<Finding, List<AddressGroup>> groupsByProblem = new LinkedHashMap<>();
 
     private VrrpFindings(List<Agent> agents, Presence presence) {
         this.agents = agents;
@@ -98,15 +75,31 @@ final class VrrpFindings {
             checkPriorities(group);
             checkWeights(group);
         }
-        List<Finding> findings = new ArrayList<>();
-        groupsByProblem.forEach((template, groups) -> findings.add(template.toFinding(groups)));
-        return findings;
+        return groupsByProblem.entrySet().stream()
+                .map(problem -> withVips(problem.getKey(), problem.getValue()))
+                .toList();
     }
 
-    private void add(FindingCode code, String title, AddressGroup group, String detail, String remedy) {
-        Template template = new Template(code, title, detail, remedy);
-        if (groupsByProblem.size() < MAX_FINDINGS || groupsByProblem.containsKey(template)) {
-            groupsByProblem.computeIfAbsent(template, _ -> new ArrayList<>()).add(group);
+    private static Finding withVips(Finding finding, List<AddressGroup> groups) {
+        List<String> vips =
+                groups.stream().flatMap(group -> group.addresses().stream()).toList();
+        // RootCauses looks up the subject of a possible effect in failsOn. That subject is a VIP for an address
+        // conflict, but an instance name for rejected advertisements, so both are listed.
+        Stream<String> instances = groups.stream()
+                .flatMap(group -> group.members().stream())
+                .map(member -> member.instance().name());
+        return finding.withSubject(vips.getFirst())
+                .with("vips", AddressGroup.summarize(vips))
+                .failingOn(Stream.concat(vips.stream(), instances).distinct().toList());
+    }
+
+    private static Finding withoutVips(FindingCode code) {
+        return Finding.of(code, /* subject= */ "");
+    }
+
+    private void add(AddressGroup group, Finding finding) {
+        if (groupsByProblem.size() < MAX_FINDINGS || groupsByProblem.containsKey(finding)) {
+            groupsByProblem.computeIfAbsent(finding, _ -> new ArrayList<>()).add(group);
         }
     }
 
@@ -114,11 +107,11 @@ final class VrrpFindings {
         List<Member> masters = group.membersIn(VrrpState.MASTER);
         List<Member> settled = masters.stream().filter(this::isSettled).toList();
         if (settled.size() > 1) {
-            String prefix = hostNames(settled) + (settled.size() == 2 ? " both own " : " all own ");
-            String explanation =
-                    "Client connections may break, because the hosts do not receive or accept each other's VRRP advertisements"
-                            + describeMismatch(settled) + ".";
-            add(FindingCode.TWO_MASTERS, prefix, group, explanation, Advice.remedy(FindingCode.TWO_MASTERS));
+            add(
+                    group,
+                    withMismatch(withoutVips(FindingCode.TWO_MASTERS), settled)
+                            .with("hosts", hostNames(settled))
+                            .with("twoOwners", settled.size() == 2));
         }
     }
 
@@ -142,16 +135,11 @@ final class VrrpFindings {
         if (hasMaster || !settled || otherHostsUnknown) {
             return;
         }
-        String prefix = unreachableCount == 0 ? "No host owns " : "No reachable host owns ";
-        String remedy = agents.stream().anyMatch(Agent::isInMaintenance)
-                ? ClusterFindings.END_MAINTENANCE
-                : Advice.remedy(FindingCode.NO_MASTER);
         add(
-                FindingCode.NO_MASTER,
-                prefix,
                 group,
-                "Clients cannot reach the VIP, because no host is eligible to become MASTER.",
-                remedy);
+                withoutVips(FindingCode.NO_MASTER)
+                        .with("hostsUnreachable", unreachableCount > 0)
+                        .with("maintenance", agents.stream().anyMatch(Agent::isInMaintenance)));
     }
 
     private void checkSuccessor(AddressGroup group) {
@@ -160,44 +148,35 @@ final class VrrpFindings {
                 || agents.stream()
                         .anyMatch(agent -> agent.isUnreachableBecause(
                                 UnreachableReason.SLOW, UnreachableReason.ONE_WAY, UnreachableReason.NOT_UNDERSTOOD));
-        if (group.membersIn(VrrpState.MASTER).size() == 1 && agents.size() > 1 && !mayHaveSuccessor) {
+        List<Member> masters = group.membersIn(VrrpState.MASTER);
+        // An operator who takes a host out of service accepts that a VIP may have no failover target.
+        if (masters.size() == 1 && agents.size() > 1 && !mayHaveSuccessor && !presence.hasPlannedWork()) {
+            long hostCount = group.members().size() + unreachableCount;
             add(
-                    FindingCode.NO_FAILOVER_TARGET,
-                    "No other host is ready to take over ",
                     group,
-                    explainMissingSuccessor(group),
-                    Advice.remedy(FindingCode.NO_FAILOVER_TARGET));
+                    withoutVips(FindingCode.NO_FAILOVER_TARGET)
+                            .with("onlyHost", hostCount == 1 ? hostNames(masters) : List.of())
+                            .with("hostCount", hostCount)
+                            .with("unavailable", hostCount - 1)
+                            .with("hostsUnreachable", unreachableCount > 0));
         }
-    }
-
-    private String explainMissingSuccessor(AddressGroup group) {
-        int membersBesidesMaster = group.members().size() - 1;
-        long unavailable = membersBesidesMaster + unreachableCount;
-        if (unavailable == 0) {
-            return "Only " + hostNames(group.membersIn(VrrpState.MASTER)) + " is configured for this VIP.";
-        }
-        String verb = unavailable == 1 ? "is" : "are";
-        String caveat = unreachableCount == 0
-                ? ""
-                : ", although an unreachable host that still runs keepalived could take over";
-        return unavailable + " of " + (unavailable + 1) + " hosts " + verb + " unavailable" + caveat + ".";
     }
 
     private boolean isSettled(Member member) {
         return !now.isBefore(member.since().plus(SETTLE_TIME));
     }
 
-    private static String describeMismatch(List<Member> members) {
+    private static Finding withMismatch(Finding finding, List<Member> members) {
         for (var setting : MUST_AGREE) {
             List<String> values = members.stream()
                     .map(member ->
                             setting.getValue().apply(member.instance().config()).toString())
                     .toList();
             if (Set.copyOf(values).size() > 1) {
-                return ": their " + setting.getKey() + " differ (" + String.join(" and ", values) + ")";
+                return finding.with("setting", setting.getKey()).with("settingValues", values);
             }
         }
-        return "";
+        return finding;
     }
 
     /**
@@ -205,20 +184,17 @@ final class VrrpFindings {
      * several MASTERs, that is left to {@link #checkSeveralMasters}.
      */
     private void checkTransports(AddressGroup group) {
-        String unicast =
+        List<String> unicast =
                 hostNames(group.membersWhere(instance -> instance.config().transport() == TransportMode.UNICAST));
-        String multicast =
+        List<String> multicast =
                 hostNames(group.membersWhere(instance -> instance.config().transport() == TransportMode.MULTICAST));
         if (group.membersIn(VrrpState.MASTER).size() < 2 && !unicast.isEmpty() && !multicast.isEmpty()) {
-            String explanation =
-                    "After a failover, they may not receive each other's advertisements: unicast is used on " + unicast
-                            + ", and multicast on " + multicast + ".";
             add(
-                    FindingCode.CONFIGURATION,
-                    "The hosts mix unicast and multicast for ",
                     group,
-                    explanation,
-                    editCommand("use unicast on all hosts or on none"));
+                    withoutVips(FindingCode.CONFIGURATION)
+                            .with("unicastHosts", unicast)
+                            .with("multicastHosts", multicast)
+                            .with("file", configFile()));
         }
     }
 
@@ -231,15 +207,12 @@ final class VrrpFindings {
             List<Member> equal =
                     group.membersWhere(instance -> instance.config().priority() == priority);
             if (equal.size() > 1) {
-                String prefix = hostNames(equal) + " have the same priority for ";
-                String explanation =
-                        "Each has priority " + priority + ", so the host with the higher IP address takes over first.";
                 add(
-                        FindingCode.DUPLICATE_PRIORITY,
-                        prefix,
                         group,
-                        explanation,
-                        editCommand("give each host a distinct priority"));
+                        withoutVips(FindingCode.DUPLICATE_PRIORITY)
+                                .with("hosts", hostNames(equal))
+                                .with("priority", priority)
+                                .with("file", configFile()));
             }
         }
     }
@@ -260,16 +233,13 @@ final class VrrpFindings {
                         priorityRange(second),
                         second.host(),
                         second.instance().config().preempt())
-                .ifPresent(
-                        explanation -> add(
-                                FindingCode.WEIGHT_TOO_SMALL,
-                                "A failed health check can never cause a failover of ",
-                                group,
-                                "The VIP would stay on " + first.host() + ", because " + explanation + ".",
-                                editCommand(
-                                        second.instance().config().preempt()
-                                                ? "on all hosts, make the weight larger than the gap between the priorities, or remove the weight"
-                                                : "on all hosts, remove the weight, or set preempt = true and make the weight larger than the gap between the priorities")));
+                .ifPresent(explanation -> add(
+                        group,
+                        withoutVips(FindingCode.WEIGHT_TOO_SMALL)
+                                .with("owner", first.host())
+                                .with("explanation", explanation)
+                                .with("preempt", second.instance().config().preempt())
+                                .with("file", configFile())));
     }
 
     /**
@@ -285,16 +255,15 @@ final class VrrpFindings {
                         .toList());
     }
 
-    /** Returns the command that edits the configuration. It uses this host's path, because a peer's is untrusted. */
-    private String editCommand(String hint) {
-        String file = agents.getFirst()
+    /** Returns the path of this host's configuration file, which the remedies use for all hosts. */
+    private String configFile() {
+        return agents.getFirst()
                 .status()
                 .map(local -> local.config().file())
                 .orElse(DefaultPaths.CONFIG_FILE.toString());
-        return "sudoedit " + file + "   # " + hint + ", and then run sudo holdfast reload";
     }
 
-    private static String hostNames(List<Member> members) {
-        return members.stream().map(Member::host).sorted().collect(Collectors.joining(" and "));
+    private static List<String> hostNames(List<Member> members) {
+        return members.stream().map(Member::host).sorted().toList();
     }
 }

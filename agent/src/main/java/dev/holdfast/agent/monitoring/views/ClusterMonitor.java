@@ -17,8 +17,6 @@ import dev.holdfast.swarm.host.HealClock;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.BooleanSupplier;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -64,7 +62,9 @@ public final class ClusterMonitor {
     /** Schedules the poll. */
     public void start(Scheduler scheduler) {
         scheduler.every(
-                "cluster-monitor", () -> POLL_INTERVAL, () -> statusService.snapshot().ifPresent(this::poll));
+                "cluster-monitor",
+                () -> POLL_INTERVAL,
+                () -> statusService.snapshot().ifPresent(this::poll));
     }
 
     /** Resumes the problems that were open when the agent's previous run ended. */

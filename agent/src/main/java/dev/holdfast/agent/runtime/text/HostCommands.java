@@ -1,20 +1,24 @@
 package dev.holdfast.agent.runtime.text;
 
+import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.swarm.core.reason.LabeledEnum;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * Rewrites the commands in user-facing text so that they work on this host.
+ * Puts the commands in user-facing text into the form that works on the host where they must run.
  *
  * <p>All messages are written for the package installation, and suggest commands such as {@code sudo holdfast status}
  * or {@code sudo systemctl restart holdfast}. A host that runs Holdfast as a container has neither that program nor the
  * systemd unit, so this class replaces each command with its {@code docker} equivalent.
  */
 public final class HostCommands {
-    /** Present only in a container. The image sets the variable, and our Compose file changes it to "compose". */
-    private static final Optional<String> CONTAINER = Optional.ofNullable(System.getenv("HOLDFAST_CONTAINER"));
+    /** This host's installation. The image sets the variable, and our Compose file changes it to "compose". */
+    public static final Installation LOCAL = Optional.ofNullable(System.getenv("HOLDFAST_CONTAINER"))
+            .map(value -> value.equals("compose") ? Installation.COMPOSE : Installation.DOCKER_RUN)
+            .orElse(Installation.PACKAGE);
 
     private static final String CONFIG_MOUNT = "-v /etc/holdfast:/etc/holdfast";
 
@@ -55,7 +59,7 @@ public final class HostCommands {
 
     /** Returns whether this is a container that was started without our Compose file, as with {@code docker run}. */
     public static boolean isStartedByHand() {
-        return CONTAINER.filter(value -> !value.equals("compose")).isPresent();
+        return LOCAL == Installation.DOCKER_RUN;
     }
 
     /**
@@ -69,14 +73,26 @@ public final class HostCommands {
                 + (hasFile ? CONFIG_MOUNT : "--env-file holdfast.env") + " holdfast";
     }
 
-    /** Returns the text with its commands rewritten for the container, or unchanged outside of a container. */
+    /** Returns the text with its commands in the form for this host. It must not contain a finding's remedy. */
     public static String adapt(String text) {
-        return CONTAINER.isPresent() ? forContainer(text, !isStartedByHand()) : text;
+        return adapt(text, LOCAL);
     }
 
-    static String forContainer(String text, boolean compose) {
+    /** Returns steps of a finding's remedy, in the form for the host that they are meant for, or else for this host. */
+    public static List<String> adapt(List<String> steps, Finding finding) {
+        Installation installation = finding.value(Finding.INSTALLATION)
+                .flatMap(label -> LabeledEnum.parse(Installation.class, label))
+                .orElse(LOCAL);
+        return steps.stream().map(step -> adapt(step, installation)).toList();
+    }
+
+    /** Returns the text with its commands in the form for the given installation. */
+    public static String adapt(String text, Installation installation) {
+        if (installation == Installation.PACKAGE) {
+            return text;
+        }
         String adapted = text;
-        for (var rule : compose ? COMPOSE_RULES : DOCKER_RUN_RULES) {
+        for (var rule : installation == Installation.COMPOSE ? COMPOSE_RULES : DOCKER_RUN_RULES) {
             adapted = rule.getKey().matcher(adapted).replaceAll(rule.getValue());
         }
         return adapted;

@@ -43,6 +43,7 @@ import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
@@ -62,6 +63,7 @@ public final class JsonCodec {
                     .build())
             .annotationIntrospector(new Conventions())
             .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+            .enable(DeserializationFeature.USE_LONG_FOR_INTS)
             .disable(MapperFeature.AUTO_DETECT_IS_GETTERS, MapperFeature.USE_GETTERS_AS_SETTERS)
             // Components come first, then derived properties by name: reflection lists methods in no fixed order.
             .enable(MapperFeature.SORT_CREATOR_PROPERTIES_BY_DECLARATION_ORDER)
@@ -94,9 +96,14 @@ public final class JsonCodec {
         return JSON.valueToTree(value).toString();
     }
 
-    /** Returns the value as pretty-printed JSON. */
+    /** Like {@link #toTree}, with the commands in the form for this host. The remedies of findings already have theirs. */
+    public static JsonNode toTreeForDisplay(Object value) {
+        return mapStrings(toTree(value), HostCommands::adapt);
+    }
+
+    /** Returns the value as pretty-printed JSON for display. */
     public static String writeIndented(Object value) {
-        return toTree(value).toPrettyString();
+        return toTreeForDisplay(value).toPrettyString();
     }
 
     /** Parses and sanitizes JSON, and binds it to a type. */
@@ -177,16 +184,17 @@ public final class JsonCodec {
     }
 
     /**
-     * The JSON form of a {@link Finding}, as documented for users. See that record for the components that the two
-     * share, such as {@code remote}, {@code temporary} and {@code failsOn}. {@code effects} are the other findings that
-     * this one has caused. {@code folded} lists the keys of the effects that are collapsed by default, because they
-     * tell the operator nothing more than their cause does.
+     * The JSON form of a {@link Finding}, as documented for users. The title, the detail and the remedy are only output:
+     * a reader produces its own from the code and the values. {@code effects} are the other findings that this one has
+     * caused. {@code folded} lists the keys of the effects that are collapsed by default, because they tell the operator
+     * nothing more than their cause does.
      */
     record Problem(
             String code,
             String severity,
             String key,
             String subject,
+            Map<String, Object> values,
             String title,
             Optional<String> detail,
             Optional<String> remedy,
@@ -195,6 +203,7 @@ public final class JsonCodec {
             boolean remote,
             @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean outage,
             @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean temporary,
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean noRemedy,
             @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> failsOn,
             List<Finding> effects,
             List<String> folded) {
@@ -204,14 +213,16 @@ public final class JsonCodec {
                     finding.severity().label(),
                     finding.key(),
                     finding.subject(),
+                    finding.values(),
                     finding.title(),
                     finding.detail(),
-                    finding.remedy().stream().reduce((first, next) -> first + "\n" + next),
+                    HostCommands.adapt(finding.remedy(), finding).stream().reduce((first, next) -> first + "\n" + next),
                     Runbooks.linkFor(finding.code()),
                     finding.host(),
                     finding.remote(),
                     finding.outage(),
                     finding.temporary(),
+                    finding.marks().contains(Finding.Mark.NO_REMEDY),
                     finding.failsOn(),
                     finding.effects(),
                     finding.effects().stream()
@@ -221,21 +232,22 @@ public final class JsonCodec {
         }
 
         Finding finding() {
-            FindingCode known = FindingCode.fromLabel(code);
-            Finding finding = new Finding(
-                    known,
-                    known.severity(),
-                    subject,
-                    title,
-                    detail,
-                    remedy.stream().flatMap(String::lines).toList(),
-                    host,
-                    remote,
-                    outage,
-                    temporary,
-                    failsOn,
-                    effects);
-            return severity.equals(FindingCode.Severity.NOTE.label()) ? finding.asNote() : finding;
+            Finding finding = LabeledEnum.parse(FindingCode.class, code)
+                    .map(known -> Finding.of(known, subject).withValues(values))
+                    // Only the later version that has sent this code knows what its values mean.
+                    .orElseGet(() -> Finding.of(FindingCode.OTHER, subject)
+                            .with("title", title)
+                            .with("detail", detail))
+                    .failingOn(failsOn)
+                    .withOutage(outage);
+            finding = LabeledEnum.parse(FindingCode.Severity.class, severity)
+                    .map(finding::withSeverity)
+                    .orElse(finding);
+            finding = temporary ? finding.asTemporaryNote() : finding;
+            finding = noRemedy ? finding.withoutRemedy() : finding;
+            return host.map(remote ? finding::asRemote : finding::asLocal)
+                    .orElse(finding)
+                    .withEffects(effects);
         }
     }
 
@@ -277,7 +289,11 @@ public final class JsonCodec {
             boolean hasEmpty = member.getType().isPrimitive()
                     || member.getType().isContainerType()
                     || member.getRawType() == String.class;
-            return JsonSetter.Value.construct(hasEmpty ? Nulls.AS_EMPTY : Nulls.FAIL, Nulls.FAIL);
+            // The values of a finding have no fixed type, and a later version may add any.
+            boolean hasUntypedContent = member.getType().isContainerType()
+                    && member.getType().getContentType().isJavaLangObject();
+            return JsonSetter.Value.construct(
+                    hasEmpty ? Nulls.AS_EMPTY : Nulls.FAIL, hasUntypedContent ? Nulls.SKIP : Nulls.FAIL);
         }
     }
 }

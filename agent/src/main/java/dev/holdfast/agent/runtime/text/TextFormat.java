@@ -51,7 +51,7 @@ public final class TextFormat {
             int folded = cause.effects().size() - shown.size();
             if (folded > 0) {
                 text.append("  " + folded + (folded == 1 ? " related problem" : " related problems")
-                        + " (see holdfast status --verbose)\n");
+                        + HostCommands.adapt(" (see holdfast status --verbose)\n"));
             }
         }
         return text.toString();
@@ -60,7 +60,7 @@ public final class TextFormat {
     /** Formats one finding, omitting a detail or recommended action that is already in {@code printed}. */
     private static String formatFinding(Finding finding, Set<List<String>> printed) {
         String source = finding.remote() ? ", reported by " + finding.host().orElseThrow() : "";
-        String body = Stream.of(finding.detail().stream().toList(), finding.remedy())
+        String body = Stream.of(finding.detail().stream().toList(), HostCommands.adapt(finding.remedy(), finding))
                 .filter(printed::add)
                 .flatMap(List::stream)
                 .collect(Collectors.joining("\n"));

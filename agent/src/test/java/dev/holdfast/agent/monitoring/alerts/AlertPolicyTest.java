@@ -26,8 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  *
  * <p>{@code cluster.run(seconds, faults)} lets time pass with exactly those faults. The cluster is healthy at
  * first, and recovers before the messages are checked, so most tests end with a resolution. The sender is the
- * first running host by name without a failed delivery. The title for a simulated problem is its code, such as
- * "no-master".
+ * first running host by name without a failed delivery.
  *
  * <p>The durations are chosen against these delays of the policy, which polls every 5 s:
  * <ul>
@@ -44,7 +43,8 @@ class AlertPolicyTest {
     private static final int ENOUGH_FOR_ANY_ALERT = 600;
 
     private static final Fault NO_LEADER = problem(FindingCode.SWARM_NO_LEADER, "swarm");
-    private static final Fault NO_MASTER_ERROR = problem(FindingCode.NO_MASTER, "vip");
+    private static final Fault NO_MASTER_ERROR = new SimulatedCluster.Reported(
+            Finding.of(FindingCode.NO_MASTER, "vip").with("vips", "vip"));
     private static final Fault UNPINNED_DATA_WARNING = problem(FindingCode.SERVICE_NOT_PINNED, "db");
 
     private final SimulatedCluster cluster = new SimulatedCluster();
@@ -59,15 +59,23 @@ class AlertPolicyTest {
     @Test
     void sendsOneCriticalAlertForEachOverlapEvenIfItHasEnded() {
         Fault first = endedOverlap("db/first");
-        cluster.run(10, problem(FindingCode.VOLUME_SHARED, "db/first"));
+        cluster.run(
+                10,
+                new SimulatedCluster.Reported(
+                        Finding.of(FindingCode.VOLUME_SHARED, "db/first").with("service", "db")));
         cluster.run(ENOUGH_FOR_ANY_ALERT, first);
         cluster.run(ENOUGH_FOR_ANY_ALERT, first, endedOverlap("db/second"));
 
-        recoverAndAssertMessages(errorFrom("a", "volume-shared"), errorFrom("a", "ended"), resolvedFrom("a"));
+        recoverAndAssertMessages(
+                errorFrom("a", "Two containers of db are running on the same volume"),
+                errorFrom("a", "Two containers of db used the same volume at once"),
+                resolvedFrom("a"));
     }
 
     private static Fault endedOverlap(String subject) {
-        return new SimulatedCluster.Reported(new Finding(FindingCode.VOLUME_SHARED, subject, "ended", "Check the data.")
+        return new SimulatedCluster.Reported(Finding.of(FindingCode.VOLUME_SHARED, subject)
+                .with("service", "db")
+                .with("ended", true)
                 .withSeverity(FindingCode.Severity.WARNING));
     }
 
@@ -164,7 +172,7 @@ class AlertPolicyTest {
         cluster.run(300, poweredOff("a"), nodeDown("a"), missingTasks("db"), waitsForDataNode("db"));
 
         recoverAndAssertMessages(
-                errorFrom("b", "a is down"), errorFrom("b", "data-host-unavailable"), resolvedFrom("a"));
+                errorFrom("b", "a is down"), errorFrom("b", "db is down until a is available"), resolvedFrom("a"));
     }
 
     @Test
@@ -194,7 +202,7 @@ class AlertPolicyTest {
     void reportsServiceVipWithoutContainer() {
         cluster.run(ENOUGH_FOR_ANY_ALERT, problem(FindingCode.VIP_NOT_SERVED, "dns"));
 
-        recoverAndAssertMessages(errorFrom("a", "vip-not-served"), resolvedFrom("a"));
+        recoverAndAssertMessages(errorFrom("a", "No container is ready to serve VIP dns"), resolvedFrom("a"));
     }
 
     @Test
@@ -206,14 +214,15 @@ class AlertPolicyTest {
         cluster.run(20);
         cluster.run(20, NO_MASTER_ERROR);
 
-        recoverAndAssertMessages(errorFrom("a", "no-master"), resolvedFrom("a"));
+        recoverAndAssertMessages(errorFrom("a", "No host owns vip"), resolvedFrom("a"));
     }
 
     @Test
     void reportsLastingWarning() {
         cluster.run(ENOUGH_FOR_ANY_ALERT, problemOn("c", FindingCode.SERVICE_NOT_PINNED, "db"));
 
-        recoverAndAssertMessages(warningFrom("a", "service-not-pinned"), resolvedFrom("a"));
+        recoverAndAssertMessages(
+                warningFrom("a", "db is not permanently pinned to the host with its data"), resolvedFrom("a"));
     }
 
     @Test
@@ -236,7 +245,7 @@ class AlertPolicyTest {
 
         // The first resolution is for the return of a, the second for the end of the warning.
         recoverAndAssertMessages(
-                warningFrom("a", "service-not-pinned"),
+                warningFrom("a", "db is not permanently pinned to the host with its data"),
                 errorFrom("b", "a is down"),
                 resolvedFrom("a"),
                 resolvedFrom("a"));
@@ -248,7 +257,7 @@ class AlertPolicyTest {
         cluster.run(5, poweredOff("a"), NO_MASTER_ERROR);
         cluster.run(300, NO_MASTER_ERROR);
 
-        recoverAndAssertMessages(errorFrom("a", "no-master"), resolvedFrom("a"));
+        recoverAndAssertMessages(errorFrom("a", "No host owns vip"), resolvedFrom("a"));
     }
 
     @Test
@@ -256,7 +265,7 @@ class AlertPolicyTest {
         cluster.run(120, isolatedFromReceiver("a"), NO_MASTER_ERROR);
 
         // Because its delivery has failed, a does not send the resolution either.
-        recoverAndAssertMessages(errorFrom("b", "no-master"), resolvedFrom("b"));
+        recoverAndAssertMessages(errorFrom("b", "No host owns vip"), resolvedFrom("b"));
     }
 
     @Test
@@ -266,7 +275,7 @@ class AlertPolicyTest {
         cluster.run(90, isolatedFromReceiver("a", "b", "c"), problem(FindingCode.DOCKER_DOWN, "c"));
         cluster.run(300, isolatedFromReceiver("a", "b"), problem(FindingCode.DOCKER_DOWN, "c"));
 
-        recoverAndAssertMessages(errorFrom("c", "docker-down"), resolvedFrom("c"));
+        recoverAndAssertMessages(errorFrom("c", "Docker is not responding on c"), resolvedFrom("c"));
     }
 
     @Test
@@ -328,7 +337,10 @@ class AlertPolicyTest {
         cluster.run(ENOUGH_FOR_ERROR, poweredOff("c"));
         cluster.run(3000, poweredOff("c"), problemOn("a", FindingCode.REPAIR_BLOCKED, "recover"));
 
-        recoverAndAssertMessages(errorFrom("a", "c is down"), warningFrom("a", "repair-blocked"), resolvedFrom("a"));
+        recoverAndAssertMessages(
+                errorFrom("a", "c is down"),
+                warningFrom("a", "Holdfast cannot complete a repair on a"),
+                resolvedFrom("a"));
     }
 
     @Test
@@ -340,7 +352,10 @@ class AlertPolicyTest {
                 nodeDown("c"),
                 problemOn("a", FindingCode.REPAIR_BLOCKED, "recover"));
 
-        recoverAndAssertMessages(errorFrom("a", "c is down"), warningFrom("a", "repair-blocked"), resolvedFrom("a"));
+        recoverAndAssertMessages(
+                errorFrom("a", "c is down"),
+                warningFrom("a", "Holdfast cannot complete a repair on a"),
+                resolvedFrom("a"));
     }
 
     @Test
@@ -435,7 +450,7 @@ class AlertPolicyTest {
                         "2 of 3 hosts are down",
                         "c has recovered the Swarm, but db and job are still unhealthy",
                         "Resolved: a and b are reachable again");
-        assertThat(messages.get(1).text()).contains("data-host-unavailable", "service-degraded");
+        assertThat(messages.get(1).text()).contains("db is down until", "job is degraded");
     }
 
     @Test
@@ -463,7 +478,7 @@ class AlertPolicyTest {
 
         assertThat(cluster.messages())
                 .extracting(AlertMessage::title)
-                .containsExactly("service-degraded", "no-master", "Resolved: \"no-master\"");
+                .containsExactly("web is degraded", "No host owns vip", "Resolved: \"No host owns vip\"");
     }
 
     @Test
@@ -503,7 +518,7 @@ class AlertPolicyTest {
                 .toArray(Fault[]::new);
         cluster.run(ENOUGH_FOR_ERROR, faults);
 
-        recoverAndAssertMessages(errorFrom("a", "service-degraded"), resolvedFrom("a"));
+        recoverAndAssertMessages(errorFrom("a", "service0 is degraded"), resolvedFrom("a"));
         assertThat(cluster.messages().getLast().resolved()).hasSize(faults.length);
     }
 
@@ -515,7 +530,7 @@ class AlertPolicyTest {
             cluster.run(10, NO_MASTER_ERROR);
         }
 
-        recoverAndAssertMessages(errorFrom("a", "no-master"), resolvedFrom("a"));
+        recoverAndAssertMessages(errorFrom("a", "No host owns vip"), resolvedFrom("a"));
     }
 
     @Test
@@ -546,7 +561,9 @@ class AlertPolicyTest {
     }
 
     private static Fault waitsForDataNode(String service) {
-        return problem(FindingCode.DATA_HOST_UNAVAILABLE, service);
+        return new SimulatedCluster.Reported(Finding.of(FindingCode.DATA_HOST_UNAVAILABLE, service)
+                .with("dataHost", "a")
+                .withOutage(true));
     }
 
     private static Fault nodeDown(String node) {

@@ -37,7 +37,8 @@ class MessageComposerTest {
     }
 
     static Stream<Arguments> plans() {
-        String lost = "c cannot reach a and b.\nThe Swarm has no leader. Nothing moves.";
+        String lost =
+                "c cannot reach a and b.\nThe Swarm has no leader. Running containers are not affected, but Swarm cannot start or reschedule tasks.";
         String powerOn = "\nAction: Check that a and b are up and reachable, and that Holdfast is running there.";
         String manual = lost + policyIsManual("c") + powerOn + healNowOn("c");
         return Stream.of(
@@ -82,7 +83,7 @@ class MessageComposerTest {
         AlertMessage message = compose("""
                 {"agents": [
                   {"address": "this host", "status": {"node": "c",
-                    "problems": [{"code": "swarm-no-leader", "subject": "swarm", "title": "The Swarm has no leader", "detail": "Nothing moves."}],
+                    "problems": [{"code": "swarm-no-leader", "subject": "swarm"}],
                     "swarm": {"enabled": true, "master": true, "state": "NO_LEADER", "policy": "%s", "plan": "%s", "reason": "%s",
                       "explanation": "why", "waitingUntil": "1970-01-01T00:00:19.5Z"}}},
                   {"address": "a", "node": "a"}, {"address": "b", "node": "b"}]}""".formatted(policy, plan, reason));
@@ -101,7 +102,7 @@ class MessageComposerTest {
                   {"address": "this host", "status": {"node": "c",
                     "swarm": {"enabled": true, "master": true, "state": "WORKER", "policy": "%1$s"}}},
                   {"address": "d", "node": "d", "status": {"node": "d",
-                    "problems": [{"code": "swarm-no-leader", "subject": "swarm", "title": "The Swarm has no leader", "detail": "Nothing moves."}],
+                    "problems": [{"code": "swarm-no-leader", "subject": "swarm"}],
                     "swarm": {"enabled": true, "state": "NO_LEADER", "policy": "%2$s", "stateVersion": {"epoch": 1}}}},
                   {"address": "e", "node": "e", "status": {"node": "e",
                     "swarm": {"enabled": true, "state": "NO_LEADER", "policy": "%2$s", "stateVersion": {"epoch": 2}}}},
@@ -109,10 +110,11 @@ class MessageComposerTest {
 
         assertThat(message.level()).isEqualTo(Event.Level.ERROR);
         assertThat(message.text())
-                .isEqualTo("c cannot reach a and b.\nThe Swarm has no leader. Nothing moves."
-                        + (manualHost == null ? "" : policyIsManual(manualHost))
-                        + "\nAction: Check that a and b are up and reachable, and that Holdfast is running there."
-                        + (manualHost == null ? "" : healNowOn("e")));
+                .isEqualTo(
+                        "c cannot reach a and b.\nThe Swarm has no leader. Running containers are not affected, but Swarm cannot start or reschedule tasks."
+                                + (manualHost == null ? "" : policyIsManual(manualHost))
+                                + "\nAction: Check that a and b are up and reachable, and that Holdfast is running there."
+                                + (manualHost == null ? "" : healNowOn("e")));
     }
 
     private static String policyIsManual(String host) {

@@ -615,11 +615,7 @@ public final class ScriptedCluster {
                     status,
                     new HostReport.Network(List.of(node.address), Map.of("eth0", List.of(node.address + "/24"))));
             if (lacksMeasurement) {
-                Finding note = new Finding(
-                        FindingCode.CHECK_PENDING,
-                        Finding.SWARM,
-                        "The overlay networks have not been checked yet",
-                        List.of());
+                Finding note = Finding.of(FindingCode.CHECK_PENDING, Finding.SWARM);
                 JsonNode tree = JsonCodec.toTree(report);
                 tree.withArrayProperty("problems").add(JsonCodec.toTree(note));
                 report = Reports.read(tree, HostReport.class);

@@ -96,7 +96,7 @@ final class SimulatedCluster {
         return new BlockedRequests(from, to);
     }
 
-    /** All hosts report a finding, whose title is the label of its code. */
+    /** All hosts report a finding that has no values. */
     static Fault problem(FindingCode code, String subject, String... failsOn) {
         return new Problem(code, subject, HOSTS, List.of(failsOn));
     }
@@ -197,7 +197,8 @@ final class SimulatedCluster {
         for (Fault fault : faults) {
             if (fault instanceof Problem(FindingCode code, String subject, List<String> hosts, List<String> failsOn)
                     && hosts.contains(host)) {
-                findings.add(new Finding(code, subject, code.label(), "It is " + subject + ".", "Repair it.")
+                findings.add(Finding.of(code, subject)
+                        .withOutage(code == FindingCode.DATA_HOST_UNAVAILABLE)
                         .asLocal(host)
                         .failingOn(failsOn));
             } else if (fault instanceof Reported(Finding finding)) {

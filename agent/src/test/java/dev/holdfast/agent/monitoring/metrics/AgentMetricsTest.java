@@ -107,7 +107,7 @@ class AgentMetricsTest {
     }
 
     private static Finding finding(FindingCode code, String subject) {
-        return new Finding(code, subject, "A title", List.of());
+        return Finding.of(code, subject);
     }
 
     private static List<String> firingProblems(List<Finding> findings) {

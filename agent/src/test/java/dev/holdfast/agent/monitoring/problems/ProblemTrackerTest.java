@@ -78,8 +78,8 @@ class ProblemTrackerTest {
 
         assertThat(log)
                 .containsExactly(
-                        "Problem: web fails. [service-degraded]",
-                        "Resolved: \"web fails\" (30 s ago). [service-degraded]");
+                        "Problem: web is degraded. [service-degraded]",
+                        "Resolved: \"web is degraded\" (30 s ago). [service-degraded]");
     }
 
     @ParameterizedTest
@@ -131,19 +131,19 @@ class ProblemTrackerTest {
         run(60, CRASH.withOutage(true));
         run(600, CRASH.withOutage(true), finding(FindingCode.DATA_HOST_UNAVAILABLE, "web"));
 
-        assertThat(log).containsExactly("Problem: web fails. [service-degraded]");
+        assertThat(log).containsExactly("Problem: web is not running. [service-degraded]");
     }
 
     @ParameterizedTest
     @CsvSource({"SERVICE_UNREACHABLE, web", "SERVICE_DEGRADED, web", "OVERLAY_BROKEN, b", "OVERLAY_PACKETS_LOST, b"})
     void reportsAnOutageDespiteAnOpenProblem(FindingCode code, String subject) {
-        Finding outage = new Finding(FindingCode.SERVICE_UNREACHABLE, "web", "web is out", List.of()).withOutage(true);
+        Finding outage = Finding.of(FindingCode.SERVICE_UNREACHABLE, "web").withOutage(true);
         run(60, finding(code, subject));
         log.clear();
 
         run(60, finding(code, subject), outage);
 
-        assertThat(log).containsExactly("Problem: web is out. [service-unreachable]");
+        assertThat(log).containsExactly("Problem: web is unreachable. [service-unreachable]");
     }
 
     @Test
@@ -191,7 +191,7 @@ class ProblemTrackerTest {
     }
 
     private static Finding finding(FindingCode code, String subject) {
-        return new Finding(code, subject, subject + " fails", List.of());
+        return Finding.of(code, subject).withOutage(code == FindingCode.DATA_HOST_UNAVAILABLE);
     }
 
     private static HostReport hostReport(String node, Finding... findings) {

@@ -105,10 +105,12 @@ class HostFindingsTest {
         World dockerDown = WorldFixtures.afterFailedPolls(healthy, ConnectionFault.NOT_RUNNING, /* seconds= */ 0);
 
         assertThat(findings(dockerDown.update(new Observation.MastershipChanged(true))))
+                .map(finding -> finding.text() + finding.remedy())
                 .singleElement()
                 .asString()
                 .contains("it keeps the VIP unless track.swarm is enabled", "holdfast handover");
         assertThat(findings(dockerDown))
+                .map(finding -> finding.text() + finding.remedy())
                 .singleElement()
                 .asString()
                 .contains("Docker is not responding on a")
@@ -218,11 +220,11 @@ class HostFindingsTest {
 
     @Test
     void reportsInvalidConfigurationDuringMaintenance() {
-        Finding wrongFile = new Finding(FindingCode.CONFIGURATION_REJECTED, "file", "It is wrong", List.of());
-        Finding dockerDown = new Finding(FindingCode.DOCKER_DOWN, "a", "Docker is down", List.of());
+        Finding wrongFile = Finding.of(FindingCode.CONFIGURATION_REJECTED, "file");
+        Finding dockerDown = Finding.of(FindingCode.DOCKER_DOWN, "a");
         PlannedWork maintenance = new PlannedWork(/* inMaintenance= */ true, List.of(), Set.of());
 
-        assertThat(Triage.ofHost(List.of(wrongFile, dockerDown), maintenance, Optional.empty()))
+        assertThat(Triage.of(List.of(wrongFile, dockerDown), maintenance, Optional.empty()))
                 .containsExactly(wrongFile);
     }
 }

@@ -4,6 +4,7 @@ import dev.holdfast.agent.cluster.SettingStatus;
 import dev.holdfast.agent.cluster.peers.PeersStatus;
 import dev.holdfast.agent.failover.track.TrackerEffect;
 import dev.holdfast.agent.failover.track.TrackerStatus;
+import dev.holdfast.agent.runtime.text.Installation;
 import dev.holdfast.config.TrackerKind;
 import dev.holdfast.swarm.core.address.ServiceAddress;
 import dev.holdfast.swarm.core.cluster.Availability;
@@ -47,7 +48,7 @@ final class SampleReports {
                 "cube01",
                 "1.2.3",
                 List.of(problem()),
-                new HostReport.Config("/etc/holdfast/holdfast.conf"),
+                new HostReport.Config("/etc/holdfast/holdfast.conf", Optional.of(Installation.PACKAGE)),
                 vrrp(),
                 Optional.of(swarm()),
                 Optional.of(serviceList()),
@@ -99,20 +100,14 @@ final class SampleReports {
 
     /** Returns a problem with one effect. */
     static Finding problem() {
-        Finding effect = new Finding(FindingCode.NODE_DOWN, "cube03", "node cube03 is down", "start it");
-        return new Finding(
-                FindingCode.SWARM_NO_LEADER,
-                FindingCode.Severity.ERROR,
-                Finding.SWARM,
-                "the Swarm has no leader",
-                Optional.of("A detail."),
-                List.of("first step", "second step"),
-                Optional.of("cube02"),
-                /* remote= */ true,
-                /* outage= */ false,
-                /* temporary= */ false,
-                /* failsOn= */ List.of(),
-                List.of(effect));
+        return Finding.of(FindingCode.SWARM_NO_LEADER, Finding.SWARM)
+                .with("hostsLost", true)
+                .with("waitForManagers", "2 min")
+                .with("degradedServices", List.of("shop_web"))
+                .with(Finding.REASON, "services-still-running")
+                .with(Finding.RUN_ON, "cube02")
+                .asRemote("cube02")
+                .withEffects(List.of(Finding.of(FindingCode.NODE_DOWN, "cube03")));
     }
 
     private static VrrpReport vrrp() {

@@ -467,8 +467,7 @@ class SwarmLeftoversTest {
                 .filter(finding ->
                         finding.code() != FindingCode.CHECK_PENDING && finding.code() != FindingCode.RECOVERY_BLOCKED)
                 .toList();
-        return RootCauses.group(
-                Triage.ofHost(reported, new PlannedWork(false, members, rebooting), Optional.of(world)));
+        return RootCauses.group(Triage.of(reported, new PlannedWork(false, members, rebooting), Optional.of(world)));
     }
 
     private Finding find(FindingCode code) {

@@ -144,7 +144,7 @@ class ClusterStatusCollectorTest {
     void addsNoRemedyToAFindingThatHasNone() {
         ObjectNode cluster =
                 collectFromOnePeer(Reports.withHostDefaults(Reports.parse("""
-        {"problems": [{"code": "service-starting", "subject": "web", "title": "web is starting", "remedy": null}]}""")).toString());
+        {"problems": [{"code": "service-starting", "subject": "web", "values": {"tasksStarting": true}}]}""")).toString());
 
         assertThat(cluster.at("/problems/1/title").asText()).isEqualTo("web is starting");
         assertThat(cluster.at("/problems/1").hasNonNull("remedy")).isFalse();

@@ -26,8 +26,8 @@ class HostCommandsTest {
             journalctl -u holdfast | grep hook ; sudo docker logs holdfast 2>&1 | grep hook
             """)
     void replacesPackageCommandsOnce(String text, String expected) {
-        assertThat(HostCommands.forContainer(text, /* compose= */ true)).isEqualTo(expected);
-        assertThat(HostCommands.forContainer(expected, /* compose= */ true)).isEqualTo(expected);
+        assertThat(HostCommands.adapt(text, Installation.COMPOSE)).isEqualTo(expected);
+        assertThat(HostCommands.adapt(expected, Installation.COMPOSE)).isEqualTo(expected);
     }
 
     @ParameterizedTest
@@ -40,7 +40,7 @@ class HostCommandsTest {
                 "sudo systemctl restart docker"
             })
     void keepsOtherText(String text) {
-        assertThat(HostCommands.forContainer(text, /* compose= */ true)).isEqualTo(text);
+        assertThat(HostCommands.adapt(text, Installation.COMPOSE)).isEqualTo(text);
     }
 
     /** Covers all commands except run, completion, help and version, which no message suggests. */
@@ -49,8 +49,7 @@ class HostCommandsTest {
         assertThat(Pattern.compile("(?m)^## ((?!run|completion|help|version)[a-z]+)")
                         .matcher(Files.readString(Path.of("../docs/reference/commands.md")))
                         .results()
-                        .map(heading ->
-                                HostCommands.forContainer("sudo holdfast " + heading.group(1), /* compose= */ true)))
+                        .map(heading -> HostCommands.adapt("sudo holdfast " + heading.group(1), Installation.COMPOSE)))
                 .hasSizeGreaterThan(20)
                 .allMatch(command -> command.startsWith("sudo docker "));
     }
@@ -59,9 +58,9 @@ class HostCommandsTest {
     void avoidsComposeCommandsForContainerStartedWithDockerRun() {
         String expected = "sudo docker run -it --network host -v /etc/holdfast:/etc/holdfast --rm holdfast join cube01";
 
-        assertThat(HostCommands.forContainer("sudo holdfast join cube01", /* compose= */ false))
+        assertThat(HostCommands.adapt("sudo holdfast join cube01", Installation.DOCKER_RUN))
                 .isEqualTo(expected);
-        assertThat(HostCommands.forContainer(expected, /* compose= */ false)).isEqualTo(expected);
+        assertThat(HostCommands.adapt(expected, Installation.DOCKER_RUN)).isEqualTo(expected);
     }
 
     @Test

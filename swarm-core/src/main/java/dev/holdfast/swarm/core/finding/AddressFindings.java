@@ -42,11 +42,12 @@ public final class AddressFindings {
         Stream<Finding> routerFindings = local.agentName().stream()
                 .flatMap(host -> local.routers().stream().flatMap(router -> checkVrrpInstance(router, host, world)));
         Stream<Finding> containerFindings = local.agentName().stream()
-                .flatMap(host ->
-                        local.containers().stream().flatMap(container -> checkContainer(container, allowed, host)));
+                .flatMap(_ -> local.containers().stream())
+                .flatMap(container -> checkContainer(container, allowed));
         Stream<Finding> serviceFindings = services(world).flatMap(service -> checkService(service, allowed));
         return Stream.of(addressFindings, routerFindings, containerFindings, serviceFindings)
                 .flatMap(Function.identity())
+                .map(finding -> local.agentName().map(finding::asLocal).orElse(finding))
                 .distinct()
                 .limit(AddressReport.MAX_ADDRESSES)
                 .toList();
@@ -72,26 +73,9 @@ public final class AddressFindings {
         // The states below UNHEALTHY: stopping, published on another address, or down.
         boolean noContainerCanServe = State.UNHEALTHY.isBetterThan(bestState);
         if (bestState == State.UNHEALTHY) {
-            findings.add(
-                    new Finding(
-                            FindingCode.HEALTH_CHECK_FAILS,
-                            address,
-                            "The health check of " + status.service().orElse("the service at " + address)
-                                    + " is failing on every host",
-                            "VIP " + address
-                                    + " stays on a host with an unhealthy container, so clients may get errors.",
-                            List.of(
-                                    "sudo docker inspect --format '{{json .State.Health}}' $(sudo docker ps -qf health=unhealthy)   # on a host that runs the service, to see why the check fails")));
+            findings.add(Finding.of(FindingCode.HEALTH_CHECK_FAILS, address).with("service", status.service()));
         } else if (noContainerCanServe && !agentJustStarted) {
-            findings.add(new Finding(
-                    FindingCode.VIP_NOT_SERVED,
-                    address,
-                    "No container is ready to serve VIP " + address,
-                    "Clients cannot reach the service at that address.",
-                    List.of(
-                            "sudo docker ps -a --filter label=holdfast.address   # on each host; start or repair the container for "
-                                    + address,
-                            "sudo holdfast address remove " + address + "   # only if you no longer need this VIP")));
+            findings.add(Finding.of(FindingCode.VIP_NOT_SERVED, address));
         }
         return findings.build();
     }
@@ -111,14 +95,7 @@ public final class AddressFindings {
                 || claims.stream().map(Claim::publishedPorts).distinct().count() < 2) {
             return Optional.empty();
         }
-        return Optional.of(
-                new Finding(
-                        FindingCode.VIP_CLAIMED_TWICE,
-                        address,
-                        String.join(" and ", services) + " claim VIP " + address + " but publish different ports",
-                        "Clients can reach only the services that run on the host that owns the VIP.",
-                        List.of(
-                                "Publish the same ports on all of these services, or give each one its own VIP in its holdfast.address label.")));
+        return Optional.of(Finding.of(FindingCode.VIP_CLAIMED_TWICE, address).with("services", services));
     }
 
     /** Checks this host's VRRP instance for one VIP: whether it can run, and whether its container responds. */
@@ -126,18 +103,7 @@ public final class AddressFindings {
         AddressTracking local = world.addressTracking();
 
         if (router.kind() == Kind.UNUSABLE) {
-            return Stream.of(new Finding(
-                    FindingCode.VIP_UNUSABLE,
-                    router.address(),
-                    "Service VIP " + router.address() + " cannot fail over to " + host,
-                    "Either the configuration of " + host
-                            + " has no VRRP instance of the same IP version, or another instance uses the VIP's virtual router ID.",
-                    List.of(
-                            "If " + host
-                                    + " has no instance of that IP version, add one to its configuration file and run sudo holdfast reload. Otherwise, choose a new ID:",
-                            "sudo holdfast address remove " + router.address()
-                                    + "   # the VIP is unreachable until you run the next command",
-                            "sudo holdfast address allow " + router.address() + "   # on " + host)));
+            return Stream.of(Finding.of(FindingCode.VIP_UNUSABLE, router.address()));
         }
         AddressTracking.Assessment assessment = local.assessments().get(router.address());
         if (assessment == null
@@ -145,16 +111,22 @@ public final class AddressFindings {
                 || local.report().claimStateFor(router.address()) != State.READY) {
             return Stream.empty();
         }
-        return Stream.of(
-                new Finding(
-                        FindingCode.PORTS_UNREACHABLE,
-                        host,
-                        host + " cannot serve VIP " + router.address(),
-                        host + " leaves the VIP to other hosts, because " + assessment.explanation() + ".",
-                        List.of(
-                                "sudo docker ps --filter label=holdfast.address   # on " + host
-                                        + "; check that the container is running, and read its log",
-                                "sysctl net.ipv4.ip_forward   # must be 1; also check that the firewall allows the port from the other hosts")));
+        return Stream.of(Finding.of(FindingCode.PORTS_UNREACHABLE, host)
+                .with("vip", router.address())
+                .with("explanation", assessment.explanation())
+                .failingOn(findServicesWithMissingPorts(world)));
+    }
+
+    /** Returns the services whose failure would explain why ports do not answer on this host. */
+    private static List<String> findServicesWithMissingPorts(World world) {
+        List<Integer> ports = world.addressTracking().assessments().values().stream()
+                .flatMap(assessment -> assessment.portStatus().missingPorts().stream())
+                .toList();
+        return world.workload().stream()
+                .flatMap(workload -> workload.services().stream())
+                .filter(service -> service.ports().stream().anyMatch(port -> ports.contains(port.port())))
+                .map(SwarmService::name)
+                .toList();
     }
 
     private static boolean hasLastingPortFailure(AddressTracking.PortStatus ports, World world) {
@@ -164,27 +136,23 @@ public final class AddressFindings {
         return otherHostServesMorePorts && !inGracePeriod;
     }
 
-    private static Stream<Finding> checkContainer(Claimant container, Set<String> allowed, String host) {
+    private static Stream<Finding> checkContainer(Claimant container, Set<String> allowed) {
         String name = container.service();
         Stream<String> claimedAddresses =
                 Claimant.parseAddresses(container.label()).stream().filter(allowed::contains);
         if (container.inherited()) {
-            return claimedAddresses.map(address -> new Finding(
-                            FindingCode.VIP_LABEL_MISPLACED,
-                            name,
-                            name + " cannot claim VIP " + address,
-                            "Its holdfast.address label is inherited from its image, so Holdfast ignores the label.",
-                            List.of(
-                                    "Rebuild the image without the label. If the container should have the VIP, set the label on the container instead."))
+            return claimedAddresses.map(address -> Finding.of(FindingCode.VIP_LABEL_MISPLACED, name)
+                    .with("inherited", true)
+                    .with("vip", address)
                     .failingOn(List.of(address)));
         }
         return Stream.concat(
                 checkLabel(name, container.label(), allowed),
-                claimedAddresses.flatMap(address -> checkBindings(container, address, host).stream()));
+                claimedAddresses.flatMap(address -> checkBindings(container, address).stream()));
     }
 
     /** Reports a container whose main port (its lowest), or all of whose ports, are not published at the VIP. */
-    private static Optional<Finding> checkBindings(Claimant container, String address, String host) {
+    private static Optional<Finding> checkBindings(Claimant container, String address) {
         InetAddress literal = InetAddress.ofLiteral(address);
         Optional<Integer> missingPort = container.findUnreachableMainPort(literal);
         // Docker removes the port bindings of a stopping container, so their absence is not a mistake.
@@ -192,46 +160,20 @@ public final class AddressFindings {
         if (isOutOfService || (missingPort.isEmpty() && container.isReachableAt(literal))) {
             return Optional.empty();
         }
-        String port = missingPort.map(String::valueOf).orElse("PORT");
-        String problem = missingPort.isPresent() ? "Port " + port + " is not" : "No port is";
-        String remedy = "Publish the port in host mode and redeploy: { target: TARGET_PORT, published: " + port
-                + ", mode: host }";
-        boolean isStandaloneContainer = container.taskId().isEmpty();
-        if (isStandaloneContainer) {
-            remedy = "Recreate the container with the port mapping \"" + port
-                    + ":TARGET_PORT\", bound to all addresses or to " + address + ".";
-        }
-        return Optional.of(new Finding(
-                FindingCode.VIP_PORT_NOT_PUBLISHED,
-                container.service(),
-                "Clients cannot reach " + container.service() + " on " + host + " at VIP " + address,
-                problem + " published at the VIP.",
-                List.of(remedy)));
+        return Optional.of(Finding.of(FindingCode.VIP_PORT_NOT_PUBLISHED, container.service())
+                .with("vip", address)
+                .with("port", missingPort.map(String::valueOf))
+                .with("standalone", container.taskId().isEmpty()));
     }
 
     private static Stream<Finding> checkLabel(String service, String label, Set<String> allowed) {
         return Claimant.parseAddresses(label).stream()
                 .filter(address -> !allowed.contains(address))
-                .map(address -> notAllowed(service, address));
-    }
-
-    private static Finding notAllowed(String service, String address) {
-        if (AdvertiseAddress.parseLiteral(address).isEmpty()) {
-            return new Finding(
-                    FindingCode.VIP_NOT_ALLOWED,
-                    service,
-                    "The holdfast.address label of " + service + " is not an IP address",
-                    "Holdfast ignores the label, so the service has no VIP.",
-                    List.of(
-                            "Redeploy with a plain IP address in the label, without a prefix length or port, as in holdfast.address: 192.168.1.53"));
-        }
-        return new Finding(
-                FindingCode.VIP_NOT_ALLOWED,
-                service,
-                service + " claims VIP " + address + ", which has not been allowed",
-                "Holdfast ignores the claim, so clients cannot reach the service at that address.",
-                List.of("sudo holdfast address allow " + address
-                        + "   # if no other device uses this address; otherwise correct the label"));
+                .map(address -> Finding.of(FindingCode.VIP_NOT_ALLOWED, service)
+                        .with("vip", address)
+                        .with(
+                                "malformed",
+                                AdvertiseAddress.parseLiteral(address).isEmpty()));
     }
 
     private static Stream<Finding> checkService(SwarmService service, Set<String> allowed) {
@@ -241,32 +183,29 @@ public final class AddressFindings {
             if (service.labels().get(Claimant.LABEL) == null) {
                 return Stream.empty();
             }
-            return Stream.of(new Finding(
-                            FindingCode.VIP_LABEL_MISPLACED,
-                            name,
-                            name + " has its holdfast.address label under deploy.labels",
-                            "Holdfast reads the label only from containers, so the service has no VIP.",
-                            List.of(
-                                    "Move the label to labels, at the same level as image, and redeploy. With docker service create, use --container-label."))
+            return Stream.of(Finding.of(FindingCode.VIP_LABEL_MISPLACED, name)
                     .failingOn(
                             List.copyOf(Claimant.parseAddresses(service.labels().get(Claimant.LABEL)))));
         }
-        List<String> ingressPortRemedies = service.ports().stream()
+        List<SwarmService.PublishedPort> ingressPorts = service.ports().stream()
                 .filter(SwarmService.PublishedPort::ingress)
-                .map(port -> "Publish the port in host mode and redeploy: { target: TARGET_PORT, published: "
-                        + port.port() + ", protocol: " + port.protocol() + ", mode: host }")
                 .limit(AddressReport.MAX_PORTS)
                 .toList();
         Stream<Finding> labelFindings = checkLabel(name, service.addressLabel().get(), allowed);
-        if (ingressPortRemedies.isEmpty()) {
+        if (ingressPorts.isEmpty()) {
             return labelFindings;
         }
-        Finding hidesClients = new Finding(
-                FindingCode.CLIENT_IP_HIDDEN,
-                name,
-                name + " cannot see the IP addresses of its clients",
-                "It has its own VIP, but publishes a port through the ingress routing mesh, which rewrites source addresses.",
-                ingressPortRemedies);
+        Finding hidesClients = Finding.of(FindingCode.CLIENT_IP_HIDDEN, name)
+                .with(
+                        "ports",
+                        ingressPorts.stream()
+                                .map(SwarmService.PublishedPort::port)
+                                .toList())
+                .with(
+                        "protocols",
+                        ingressPorts.stream()
+                                .map(SwarmService.PublishedPort::protocol)
+                                .toList());
         return Stream.concat(labelFindings, Stream.of(hidesClients));
     }
 }

@@ -1,7 +1,6 @@
 package dev.holdfast.swarm.core.finding;
 
 import dev.holdfast.swarm.core.cluster.ApiReply;
-import dev.holdfast.swarm.core.cluster.Excerpt;
 import dev.holdfast.swarm.core.cluster.NodeState;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmService;
@@ -95,15 +94,9 @@ public final class DataFindings {
                 .filter(node -> node.isActive()
                         && !node.isCordoned()
                         && Writers.of(world).existOn(node))
-                .map(node -> new Finding(
-                        FindingCode.NODE_RETURN_UNPROTECTED,
-                        taskMap.hostOf(node.id()),
-                        "When " + node.name() + " returns, two tasks may share a volume",
-                        "These services may still be running on it: "
-                                + Excerpt.join(", ", Writers.of(world).namesOn(node))
-                                + ". Holdfast does not pause the node, because the policy is observe.",
-                        "sudo docker node update --availability pause " + taskMap.hostOf(node.id())
-                                + "   # activate it again once its old tasks have stopped"))
+                .map(node -> Finding.of(FindingCode.NODE_RETURN_UNPROTECTED, taskMap.hostOf(node.id()))
+                        .with("node", taskMap.hostOf(node.id()))
+                        .with("services", Writers.of(world).namesOn(node)))
                 .toList();
     }
 
@@ -115,12 +108,8 @@ public final class DataFindings {
                 .filter(node -> node.isReady()
                         || PlacementFindings.findLiveNode(taskMap.hostOf(node.id()), taskMap)
                                 .isEmpty())
-                .map(node -> new Finding(
-                        FindingCode.NODE_ON_HOLD,
-                        node.name(),
-                        "Holdfast has " + (node.isDrainedByHoldfast() ? "drained " : "paused ") + node.name(),
-                        "Holdfast activates the node once its old tasks have stopped, so that no volume has two writers.",
-                        List.of()))
+                .map(node ->
+                        Finding.of(FindingCode.NODE_ON_HOLD, node.name()).with("drained", node.isDrainedByHoldfast()))
                 .toList();
     }
 
@@ -148,41 +137,29 @@ public final class DataFindings {
     }
 
     private static Finding noPermanentPinFinding(String name, boolean recoveryCannotProtect, World world) {
-        String detail =
-                "After a reboot, crash or update, Swarm may start " + name + " on a host that does not have its data.";
-        if (recoveryCannotProtect) {
-            detail += " A recovery could not protect " + name
-                    + (world.policy().forcesAutomatically()
-                            ? ", so Holdfast may not recover a lost quorum automatically."
-                            : ".");
-        }
+        boolean isAutomatic = world.policy().forcesAutomatically();
         // "holdfast pin --all" skips entry points (such as DNS servers and reverse proxies) and finished jobs.
         boolean mustBeNamed = world.workload().stream()
                 .flatMap(workload -> workload.services().stream())
                 .anyMatch(service ->
                         service.name().equals(name) && (PinCandidate.isEntryPoint(service) || service.oneShot()));
-        String remedy = mustBeNamed
-                ? "sudo holdfast pin " + name
-                        + "   # or add the label holdfast.data=movable if the service may start without its data"
-                : "sudo holdfast pin --all";
-        String title = name + " is not permanently pinned to the host with its data";
-        return new Finding(FindingCode.SERVICE_NOT_PINNED, name, title, detail, remedy);
+        return Finding.of(FindingCode.SERVICE_NOT_PINNED, name)
+                .with("mustBeNamed", mustBeNamed)
+                .with("blocksRecovery", recoveryCannotProtect && isAutomatic)
+                .with("unprotected", recoveryCannotProtect && !isAutomatic);
     }
 
     private static Optional<Finding> checkStackFiles(TaskMap taskMap) {
-        List<SwarmService> unsaved = taskMap.services().stream()
+        List<String> unsaved = taskMap.services().stream()
                 .map(TaskMap.Service::spec)
                 .filter(SwarmService::hasUnsavedConstraint)
+                .map(SwarmService::name)
                 .toList();
         if (unsaved.isEmpty()) {
             return Optional.empty();
         }
-        return Optional.of(new Finding(
-                FindingCode.PIN_NOT_IN_STACK_FILE,
-                Finding.SWARM,
-                "Some pins are not in your stack files yet",
-                "The next deploy removes them from: " + names(unsaved.stream()) + ".",
-                "sudo holdfast pin   # prints the constraints to add"));
+        return Optional.of(
+                Finding.of(FindingCode.PIN_NOT_IN_STACK_FILE, Finding.SWARM).with("services", unsaved));
     }
 
     private static Stream<Finding> truncate(List<Finding> findings) {
@@ -194,14 +171,10 @@ public final class DataFindings {
             return findings.stream();
         }
         Finding last = findings.get(MAX_DETAILED_FINDINGS - 1);
-        String text =
-                "The finding about " + last.subject() + " also applies to " + Excerpt.join(", ", omittedSubjects) + ".";
-        Finding summary =
-                new Finding(last.code(), Finding.SWARM, omittedSubjects.size() + " more are affected", text, List.of());
+        Finding summary = Finding.of(last.code(), Finding.SWARM)
+                .with(Finding.OMITTED, omittedSubjects)
+                .with("omittedCount", omittedSubjects.size())
+                .with("example", last.subject());
         return Stream.concat(findings.stream().limit(MAX_DETAILED_FINDINGS), Stream.of(summary));
-    }
-
-    private static String names(Stream<SwarmService> services) {
-        return Excerpt.join(", ", services.map(SwarmService::name).toList());
     }
 }

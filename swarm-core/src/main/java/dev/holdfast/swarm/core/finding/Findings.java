@@ -1,8 +1,6 @@
 package dev.holdfast.swarm.core.finding;
 
 import dev.holdfast.swarm.core.cluster.OwnNode;
-import dev.holdfast.swarm.core.cluster.SwarmNode;
-import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.gate.Round;
 import dev.holdfast.swarm.core.plan.Plan;
@@ -44,92 +42,41 @@ public final class Findings {
             try {
                 findings.addAll(check.apply(world));
             } catch (RuntimeException e) {
-                findings.add(Finding.of(
-                        FindingCode.CHECK_FAILED,
-                        host,
-                        "An internal error keeps Holdfast from checking for some problems on " + host,
-                        "Reason: " + Plan.internalError(e).explanation() + "."));
+                findings.add(Finding.of(FindingCode.CHECK_FAILED, host)
+                        .with("error", Plan.internalError(e).explanation()));
             }
         }
-        findings.replaceAll(finding -> withPossibleCauses(finding, world));
+
         Optional<Finding> stoppedRecovery = round.recovery().flatMap(recovery -> checkRecovery(recovery, world, host));
         stoppedRecovery.ifPresent(findings::add);
         round.plans().forEach((rule, plan) -> {
             // The finding about a recovery that has come to a halt already explains why its rule refuses.
             if (rule != Rules.RECOVER || stoppedRecovery.isEmpty()) {
-                checkRefusal(rule, plan, world, host)
-                        .ifPresent(finding -> findings.add(finding.failingOn(List.of(host))));
+                checkRefusal(rule, plan, world, host).ifPresent(findings::add);
             }
         });
 
         if (stoppedRecovery.isEmpty() && Recovery.isHealing(world)) {
 
-            findings.add(new Finding(
-                    FindingCode.RECOVERY_IN_PROGRESS,
-                    Finding.SWARM,
-                    host + " is recovering the Swarm",
-                    "The recovery restarts Docker and the containers on " + host + ".",
-                    List.of()));
+            findings.add(Finding.of(FindingCode.RECOVERY_IN_PROGRESS, Finding.SWARM));
         }
-        return findings;
+        return findings.stream().map(finding -> finding.asLocal(host)).toList();
     }
 
     /** Reports a forced recovery that has failed, or that cannot continue without the operator. */
     private static Optional<Finding> checkRecovery(RecoveryProgress recovery, World world, String host) {
         if (recovery.state() == RecoveryProgress.State.FAILED) {
             return recovery.detail()
-                    .map(error -> new Finding(
-                            FindingCode.RECOVERY_FAILED,
-                            host,
-                            "Quorum recovery failed on " + host,
-                            "The Swarm still has no leader, because the attempt to force a new cluster failed: " + error
-                                    + ".",
-                            Advice.remedyOn(FindingCode.RECOVERY_FAILED, host)));
+                    .map(error -> Finding.of(FindingCode.RECOVERY_FAILED, host).with("error", error));
         }
         return recovery.detail()
                 .filter(_ -> recovery.isIncomplete())
-                .map(obstacle -> incompleteRecovery(obstacle, world, host));
-    }
-
-    private static Finding incompleteRecovery(String obstacle, World world, String host) {
-        String impact = "Overlay networks may not work until Docker is restarted.";
-        String remedy =
-                "Remove the cause so that Holdfast can continue, or run sudo systemctl restart docker on " + host + ".";
-        if (world.docker().is(SwarmState.DOCKER_DOWN)) {
-            impact = "Docker is down, so " + host + " cannot run any containers.";
-            remedy = "On " + host
-                    + ", correct the error that sudo journalctl -u docker shows, and run sudo systemctl start docker. Holdfast then continues the recovery.";
-        } else if (Recovery.checkDockerWouldStart(world).isPresent()) {
-            remedy = Advice.forBlockedRepair(Reason.DOCKER_WOULD_NOT_START);
-        }
-        return new Finding(
-                FindingCode.RECOVERY_INCOMPLETE,
-                host,
-                "Quorum recovery on " + host + " needs manual intervention",
-                "Holdfast forced a new cluster, but cannot complete the recovery: " + obstacle + ". " + impact,
-                remedy);
-    }
-
-    /** Adds the managers or services whose failure would explain the finding, for use by {@link RootCauses}. */
-    private static Finding withPossibleCauses(Finding finding, World world) {
-        return switch (finding.code()) {
-            case NO_FAULT_TOLERANCE ->
-                finding.failingOn(world.nodes().stream()
-                        .filter(node -> node.isManagerByRole() && (!node.isHealthy() || node.isOutsideRaft()))
-                        .map(SwarmNode::name)
-                        .toList());
-            case PORTS_UNREACHABLE -> {
-                List<Integer> ports = world.addressTracking().assessments().values().stream()
-                        .flatMap(assessment -> assessment.portStatus().missingPorts().stream())
-                        .toList();
-                yield finding.failingOn(world.workload().stream()
-                        .flatMap(workload -> workload.services().stream())
-                        .filter(service -> service.ports().stream().anyMatch(port -> ports.contains(port.port())))
-                        .map(SwarmService::name)
-                        .toList());
-            }
-            default -> finding;
-        };
+                .map(obstacle -> Finding.of(FindingCode.RECOVERY_INCOMPLETE, host)
+                        .with("obstacle", obstacle)
+                        .with("dockerDown", world.docker().is(SwarmState.DOCKER_DOWN))
+                        .with(
+                                "dockerWouldNotStart",
+                                Recovery.checkDockerWouldStart(world).isPresent()));
     }
 
     /** Reports a rule that keeps refusing its repair. */
@@ -142,26 +89,13 @@ public final class Findings {
         if (refusedSince == null || refusedSince.isYoungerThan(REFUSAL_GRACE_PERIOD, world.now())) {
             return Optional.empty();
         }
-        return Optional.of(new Finding(
-                FindingCode.REPAIR_BLOCKED,
-                rule.label(),
-                "Holdfast cannot complete a repair on " + host,
-                "Reason: " + plan.explanation() + ".",
-                remedy(plan.reason(), world)));
-    }
-
-    /** Returns the steps for a manual rejoin if this host lacks a valid join token, and generic advice otherwise. */
-    private static List<String> remedy(Reason reason, World world) {
-        if (reason != Reason.JOIN_TOKEN_ROTATED && reason != Reason.JOIN_TOKEN_MISSING) {
-            return List.of(Advice.forBlockedRepair(reason));
-        }
-        String nodeId =
-                world.persistentState().nodeRoles().ownNode().map(OwnNode::id).orElse("NODE");
-        return List.of(
-                "sudo docker node ls   # on another manager; continue only if it shows a Leader, and this host is not Reachable",
-                "sudo docker node demote " + nodeId + "   # on that manager, if it is listed as Unreachable",
-                "sudo docker swarm join-token manager   # on that manager; use worker if you demoted this host on purpose",
-                "sudo docker swarm leave --force   # on this host; stops its tasks",
-                "sudo docker swarm join --token TOKEN MANAGER:2377   # on this host, as printed");
+        return Optional.of(Finding.of(FindingCode.REPAIR_BLOCKED, rule.label())
+                .with(Finding.REASON, plan.reason().label())
+                .with("explanation", plan.explanation())
+                .with(
+                        "lacksJoinToken",
+                        plan.reason() == Reason.JOIN_TOKEN_ROTATED || plan.reason() == Reason.JOIN_TOKEN_MISSING)
+                .with("node", world.persistentState().nodeRoles().ownNode().map(OwnNode::id))
+                .failingOn(List.of(host)));
     }
 }

@@ -33,29 +33,27 @@ public final class ForceFindings {
     public static List<Finding> of(World world, String host) {
         List<Finding> findings = new ArrayList<>();
         ManualRepair.find(world)
-                .map(diagnosis -> brokenNodeFinding(diagnosis, host, world))
+                .map(repair -> brokenNodeFinding(repair, host, world))
                 .ifPresent(findings::add);
-        findings.addAll(checkBlockers(world, host));
-        checkDiskSpace(world, host).ifPresent(findings::add);
+        findings.addAll(checkBlockers(world));
+        checkDiskSpace(world).ifPresent(findings::add);
         checkManualForce(world).ifPresent(findings::add);
         return findings;
     }
 
-    /** Reports a Swarm node that only the operator can repair, with the cause and the steps from the diagnosis. */
-    private static Finding brokenNodeFinding(ManualRepair diagnosis, String host, World world) {
+    /** Reports a Swarm node that only the operator can repair, with the cause and the steps . */
+    private static Finding brokenNodeFinding(ManualRepair repair, String host, World world) {
         // If a manager still has a leader after its address has changed, it must be the only manager, so all other
         // nodes have lost contact with the Swarm.
-        boolean concernsAllNodes = diagnosis.reason() == Reason.ADDRESS_CHANGED && world.hasLeader();
-        return new Finding(
-                FindingCode.SWARM_NODE_UNHEALTHY,
-                concernsAllNodes ? Finding.SWARM : host,
-                "The Swarm node on " + host + " needs a manual repair",
-                "Cause: " + diagnosis.text() + " [" + diagnosis.reason().label() + "].",
-                diagnosis.steps());
+        boolean concernsAllNodes = repair.reason() == Reason.ADDRESS_CHANGED && world.hasLeader();
+        return Finding.of(FindingCode.SWARM_NODE_UNHEALTHY, concernsAllNodes ? Finding.SWARM : host)
+                .with(Finding.REASON, repair.reason().label())
+                .with("explanation", repair.text())
+                .with(Finding.COMMANDS, repair.steps());
     }
 
     /** Warns in advance of the conditions that would keep this host from forcing a new cluster. */
-    private static List<Finding> checkBlockers(World world, String host) {
+    private static List<Finding> checkBlockers(World world) {
         List<Finding> findings = new ArrayList<>();
         // A single manager has no quorum to lose, but its other repairs still need a writable journal.
         boolean mayHaveToRecover = (world.hasLeader() || world.docker().is(SwarmState.NO_LEADER))
@@ -64,22 +62,19 @@ public final class ForceFindings {
             boolean blocksAllRepairs = blocker.reason() == Reason.STATE_NOT_SAVED
                     && world.persistentState().everInSwarm();
             if (mayHaveToRecover || blocksAllRepairs) {
-                findings.add(new Finding(
-                        FindingCode.RECOVERY_BLOCKED,
-                        blocker.reasonLabel(),
-                        host + " would be unable to recover a lost quorum",
-                        "Cause: " + blocker.explanation() + ".",
-                        Advice.remedy(blocker.reason()).stream().toList()));
+                findings.add(Finding.of(FindingCode.RECOVERY_BLOCKED, blocker.reasonLabel())
+                        .with(Finding.REASON, blocker.reason().label())
+                        .with("explanation", blocker.explanation()));
             }
         }
         if (mayHaveToRecover) {
-            checkSwarmFiles(world, host).ifPresent(findings::add);
+            checkSwarmFiles(world).ifPresent(findings::add);
         }
         return findings;
     }
 
     /** Warns that a forced recovery would go ahead without the checks that depend on Docker's files. */
-    private static Optional<Finding> checkSwarmFiles(World world, String host) {
+    private static Optional<Finding> checkSwarmFiles(World world) {
         Timed<DockerState.PollResult> poll = world.docker().lastPoll().orElseThrow();
         return world.queryResults()
                 .get(new Query.GetLocalFacts())
@@ -89,30 +84,20 @@ public final class ForceFindings {
                         || facts.value().keyEncrypted().isEmpty())
                 .flatMap(_ -> poll.value().dataFolder())
                 .map(dataRoot -> dataRoot + "/swarm")
-                .map(directory -> new Finding(
-                        FindingCode.RECOVERY_BLOCKED,
-                        "swarm-files-unreadable",
-                        "Holdfast on " + host + " cannot read the Swarm's state in " + directory,
-                        "A recovery would still go ahead, but could not tell whether that state is outdated or locked.",
-                        "Give the agent read access to the directory. For a container, add -v " + directory + ":"
-                                + directory + ":ro"));
+                .map(directory -> Finding.of(FindingCode.RECOVERY_BLOCKED, "swarm-files-unreadable")
+                        .with("unreadableDirectory", directory));
     }
 
     /**
      * Warns if the disk is full, so that the journal (the agent's log of its own actions) is using up the space that it
      * has reserved.
      */
-    private static Optional<Finding> checkDiskSpace(World world, String host) {
+    private static Optional<Finding> checkDiskSpace(World world) {
         return world.result(new Query.CheckStorage())
                 .filter(disk -> disk.state() == StorageStatus.State.ON_RESERVE)
-                .map(disk -> new Finding(
-                        FindingCode.RECOVERY_BLOCKED,
-                        Reason.STATE_NOT_SAVED.label(),
-                        "The disk on " + host + " is full",
-                        disk.detail()
-                                + ". Holdfast can make repairs only until the space reserved for its journal is used up.",
-                        List.of("Free some disk space on " + host
-                                + ", on the file system that holds Holdfast's state directory.")));
+                .map(disk -> Finding.of(FindingCode.RECOVERY_BLOCKED, Reason.STATE_NOT_SAVED.label())
+                        .with("diskFull", true)
+                        .with("explanation", disk.detail()));
     }
 
     private static Optional<Finding> checkManualForce(World world) {
@@ -120,16 +105,8 @@ public final class ForceFindings {
         return world.persistentState()
                 .foreignForce()
                 .filter(force -> cutoff.isBefore(force.noticedAt()))
-                .map(
-                        force -> new Finding(
-                                FindingCode.FORCED_EXTERNALLY,
-                                force.host(),
-                                "A new cluster was forced on " + force.host() + " without Holdfast",
-                                "Someone ran docker swarm init --force-new-cluster (detected at " + force.noticedAt()
-                                        + "), which can discard recent changes and start stateful services without their data.",
-                                List.of(
-                                        "sudo docker service ls   # check that your services and latest changes are still there",
-                                        "If a script ran the command, remove it from the script. To recover a quorum manually, use sudo holdfast heal now instead.")));
+                .map(force -> Finding.of(FindingCode.FORCED_EXTERNALLY, force.host())
+                        .with("detectedAt", force.noticedAt().toString()));
     }
 
     /**
@@ -151,18 +128,7 @@ public final class ForceFindings {
         if (!wasForcedByAgent && !wasForcedManually(world)) {
             return List.of();
         }
-        return List.of(new Finding(
-                FindingCode.RESTART_PENDING,
-                host,
-                "Docker on " + host + " needs a restart once the other managers are back",
-                "This is not urgent, but until Docker restarts, a disk error could make it force a new cluster again.",
-                List.of(
-                        "sudo holdfast doctor   # on " + host + "; continue only if Docker would start again",
-                        "sudo holdfast handover   # on " + host + ", if it owns the VIP",
-                        "sudo systemctl restart docker   # stops all containers on " + host
-                                + ", so pin stateful services first",
-                        "sudo holdfast reload   # allows " + host + " to take the VIP back",
-                        "sudo docker service ls   # check that the services are running again")));
+        return List.of(Finding.of(FindingCode.RESTART_PENDING, host));
     }
 
     private static boolean wasForcedManually(World world) {

@@ -1,6 +1,5 @@
 package dev.holdfast.swarm.core.finding;
 
-import dev.holdfast.swarm.core.cluster.Excerpt;
 import dev.holdfast.swarm.core.cluster.Placements;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmService;
@@ -34,12 +33,7 @@ final class HostModePorts {
         if (remotePorts.isEmpty()) {
             return Optional.empty();
         }
-        return Optional.of(new Finding(
-                FindingCode.PORT_NOT_AT_VIP,
-                host,
-                "Some host-mode ports are unreachable at the VIP",
-                host + " owns the VIP, but " + Excerpt.join("; ", remotePorts) + ".",
-                Advice.remedy(FindingCode.PORT_NOT_AT_VIP)));
+        return Optional.of(Finding.of(FindingCode.PORT_NOT_AT_VIP, host).with("remotePorts", remotePorts));
     }
 
     /** Returns whether this host is the only MASTER. Otherwise, a port may be meant for another host's VIP. */

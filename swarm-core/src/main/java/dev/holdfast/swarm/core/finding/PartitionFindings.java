@@ -42,14 +42,10 @@ public final class PartitionFindings {
                 .filter(manager ->
                         manager.endpoint().filter(lostEndpoints::contains).isPresent())
                 .toList();
-        return Optional.of(new Finding(
-                FindingCode.SPLIT_BRAIN_RISK,
-                Finding.SWARM,
-                "A network partition may lead to a split-brain",
-                "The Swarm still has a quorum, but has lost contact with both the witness and "
-                        + Manager.displayNames(lostManagers)
-                        + ". If a new cluster is forced on the other side, changes made on this side may be discarded.",
-                List.of("Repair the network before you deploy or change anything in the Swarm.")));
+        return Optional.of(Finding.of(FindingCode.SPLIT_BRAIN_RISK, Finding.SWARM)
+                .with(
+                        "managers",
+                        lostManagers.stream().map(Manager::displayName).toList()));
     }
 
     /**
@@ -64,25 +60,8 @@ public final class PartitionFindings {
         return Stream.concat(local, remote)
                 .filter(superseded -> superseded.isRecent(world.now().wall()))
                 .max(Comparator.comparingLong(Superseded::epochSecond))
-                .map(PartitionFindings::toFinding);
-    }
-
-    private static Finding toFinding(Superseded superseded) {
-        String host = superseded.forcedBy();
-        String cause = superseded.quorumHadLeader()
-                ? host + " forced a new cluster while the other managers still had a leader."
-                : host + " forced a new cluster after the other managers had kept working without it.";
-        return new Finding(
-                FindingCode.FORCED_DESPITE_QUORUM,
-                Finding.SWARM,
-                superseded.quorumHadLeader()
-                        ? "The Swarm had a split-brain"
-                        : "The Swarm was recovered from an outdated state",
-                cause + " Docker has discarded any changes that were made on their side while " + host
-                        + " was unreachable. This warning expires after a day.",
-                List.of(
-                        "holdfast history   # to see when " + host + " became unreachable",
-                        "sudo docker service ls; sudo docker secret ls; sudo docker config ls   # on a manager, to see what is missing or outdated",
-                        "Once the status shows no temporary pins, repeat the changes that you made in that time, such as deploys, new secrets and node labels."));
+                .map(superseded -> Finding.of(FindingCode.FORCED_DESPITE_QUORUM, Finding.SWARM)
+                        .with("forcedBy", superseded.forcedBy())
+                        .with("quorumHadLeader", superseded.quorumHadLeader()));
     }
 }

@@ -11,13 +11,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * Produces the {@link DataFindings} about services that have moved away from their local data, wait for the host with
- * their data, or are pinned to that host by a temporary placement constraint. The remedies are mostly {@code docker
- * service update} commands.
+ * their data, or are pinned to that host by a temporary placement constraint.
  *
  * <p>The <em>current</em> data hosts of a service are those where it last ran. The <em>former</em> ones have data from
  * before a move. See {@link DataNodes}.
@@ -77,14 +74,10 @@ final class PlacementFindings {
     }
 
     private static Finding pinnedFinding(SwarmService spec) {
-        return new Finding(
-                        FindingCode.TEMPORARY_PIN,
-                        spec.name(),
-                        "Holdfast has temporarily pinned " + spec.name() + " to "
-                                + spec.labels().get(SwarmService.PIN_LABEL),
-                        "The pin keeps the service with its data until the recovery is complete. Do not run docker stack deploy until then, because that removes the pin. The pin also replaces the version that docker service rollback would restore.",
-                        List.of())
-                .failingOn(List.of(spec.labels().getOrDefault(SwarmService.PIN_LABEL, "")));
+        String dataHost = spec.labels().getOrDefault(SwarmService.PIN_LABEL, "");
+        return Finding.of(FindingCode.TEMPORARY_PIN, spec.name())
+                .with("dataHost", dataHost)
+                .failingOn(List.of(dataHost));
     }
 
     /** Returns whether the service is stopped because it is constrained to one data host, which accepts no tasks. */
@@ -106,95 +99,64 @@ final class PlacementFindings {
     }
 
     private static Finding waitingFinding(SwarmService spec, String dataHost, World world) {
-        List<String> remedy = new ArrayList<>(stepsToStartOn(dataHost, spec, List.of(), world));
-        remedy.add("Or, if " + dataHost + " is permanently lost, start the service on another host without its data:");
-        remedy.add(updateCommand(spec, hostConstraints(spec), abandonOption(List.of(dataHost))));
-        String text = "Its data is on " + dataHost + ".";
-        if (spec.isPinned()) {
-            text += " Do not run docker stack deploy in the meantime, because that removes Holdfast's temporary pin.";
-        }
-        String title = spec.name() + " is down until " + dataHost + " is available";
-        return new Finding(FindingCode.DATA_HOST_UNAVAILABLE, spec.name(), title, text, remedy)
+        Finding finding = Finding.of(FindingCode.DATA_HOST_UNAVAILABLE, spec.name())
+                .with("pinned", spec.isPinned())
+                .withOutage(true)
                 .failingOn(List.of(dataHost));
-    }
-
-    /** Reports a service that is back with its original data, but has written to another host's volume meanwhile. */
-    private static Finding returnedFinding(SwarmService spec, DataNodes dataHosts, TaskMap taskMap) {
-        String dataHost = dataHosts.current().getFirst();
-        String options = optionToStayOn(dataHost, spec, taskMap) + abandonOption(dataHosts.former());
-        return new Finding(
-                FindingCode.DATA_LEFT_BEHIND,
-                spec.name(),
-                spec.name() + " is back with its data on " + dataHost,
-                "The data that it wrote in the meantime is in a volume on " + String.join(", ", dataHosts.former())
-                        + ".",
-                List.of(
-                        "Copy what you need from that volume, and then give it up:",
-                        updateCommand(spec, /* constraintsToRemove= */ List.of(), options)));
+        return withWayBackTo(dataHost, finding, spec, world);
     }
 
     /** Reports a service that has left data on another host. The operator can move it back, or abandon that data. */
     private static Finding movedFinding(SwarmService spec, DataNodes dataHosts, World world) {
         TaskMap taskMap = world.persistentState().taskMap();
-        if (dataHosts.returned() && dataHosts.current().size() == 1) {
-            return returnedFinding(spec, dataHosts, taskMap);
+        Finding finding = Finding.of(FindingCode.DATA_LEFT_BEHIND, spec.name())
+                .with("replicated", spec.replicas() > 1)
+                .with("currentHosts", dataHosts.current())
+                .with("formerHosts", dataHosts.former());
+        if (dataHosts.current().size() != 1) {
+            return finding;
         }
-        String formerHosts = String.join(", ", dataHosts.former());
-        List<String> remedy = new ArrayList<>();
-        String stayOption = "";
-
-        if (dataHosts.current().size() == 1) {
-            String dataHost = dataHosts.former().getFirst();
-            remedy.addAll(stepsToStartOn(
-                    dataHost,
-                    spec,
-                    List.of(
-                            "To return to the data on " + dataHost
-                                    + ", without anything written since the move, make sure that no container there is using the volume, and run:",
-                            updateCommand(spec, hostConstraints(spec), constraintOption(dataHost, taskMap))),
-                    world));
-            stayOption = optionToStayOn(dataHosts.current().getFirst(), spec, taskMap);
+        if (hostConstraints(spec).isEmpty()) {
+            // Without a constraint, any "docker service update" may restart the service on another host.
+            finding = finding.with(
+                    "stayConstraint", taskMap.constraintFor(dataHosts.current().getFirst()));
         }
-        remedy.add("To continue without the data on " + formerHosts + ":");
-        remedy.add(updateCommand(
-                spec, /* constraintsToRemove= */ List.of(), stayOption + abandonOption(dataHosts.former())));
-        return new Finding(
-                FindingCode.DATA_LEFT_BEHIND,
-                spec.name(),
-                (spec.replicas() > 1 ? "A replica of " : "") + spec.name() + " was moved to "
-                        + String.join(" or ", dataHosts.current()) + " without its data",
-                "The old volume is on " + formerHosts + ".",
-                remedy);
+        if (dataHosts.returned()) {
+            // The service is back with its original data, but has written to another host's volume meanwhile.
+            return finding.with("returned", true);
+        }
+        String dataHost = dataHosts.former().getFirst();
+        return withWayBackTo(dataHost, finding, spec, world)
+                .with(
+                        "returnConstraint",
+                        Optional.of(taskMap.constraintFor(dataHost))
+                                .filter(_ -> !isVolumeInUse(dataHost, spec, world)));
     }
 
-    /**
-     * Returns the steps that start the service on the host, ending with {@code lastSteps}. They are withheld while the
-     * host's agent reports a container of the service, because Swarm would not wait for that container to exit.
-     */
-    private static List<String> stepsToStartOn(String host, SwarmService spec, List<String> lastSteps, World world) {
-        boolean isVolumeInUse = findLiveNode(host, world.persistentState().taskMap())
+    /** Adds what keeps the service from starting on the host that has its data. */
+    private static Finding withWayBackTo(String dataHost, Finding finding, SwarmService spec, World world) {
+        Finding located = finding.with("dataHost", dataHost).with("constraints", hostConstraints(spec));
+        Optional<TaskMap.Node> node =
+                findLiveNode(dataHost, world.persistentState().taskMap());
+        if (node.isEmpty()) {
+            return located.with("dataHostDown", true);
+        }
+        if (isVolumeInUse(dataHost, spec, world)) {
+            return located.with("volumeInUse", true);
+        }
+        boolean isOnHold =
+                world.node(node.get().id()).filter(SwarmNode::isCordoned).isPresent();
+        return located.with("dataHostOnHold", isOnHold)
+                .with("dataHostInactive", !isOnHold && !node.get().active());
+    }
+
+    /** Returns whether the host's agent reports a container of the service. Swarm would not wait for it to exit. */
+    private static boolean isVolumeInUse(String host, SwarmService spec, World world) {
+        return findLiveNode(host, world.persistentState().taskMap())
                 .flatMap(node -> world.node(node.id()))
                 .flatMap(world::runningServicesOn)
                 .filter(serviceIds -> serviceIds.contains(spec.id()))
                 .isPresent();
-        return isVolumeInUse
-                ? List.of(
-                        spec.name() + " cannot safely start on " + host + " until its old container there has exited.")
-                : Stream.concat(stepsToMakeAvailable(host, world).stream(), lastSteps.stream())
-                        .toList();
-    }
-
-    /** Returns the steps that let the host accept tasks. Without them, a constraint would only stop the service. */
-    private static List<String> stepsToMakeAvailable(String host, World world) {
-        Optional<TaskMap.Node> node = findLiveNode(host, world.persistentState().taskMap());
-        if (node.isEmpty()) {
-            return List.of("Check that " + host + " is up and reachable, and that Docker is running there.");
-        }
-        if (world.node(node.get().id()).filter(SwarmNode::isCordoned).isPresent()) {
-            return List.of(
-                    "Wait until the old tasks on " + host + " have stopped, and do not activate it before then.");
-        }
-        return node.get().active() ? List.of() : List.of("sudo docker node update --availability active " + host);
     }
 
     /** Returns whether the service is a periodic job, or is never restarted and has completed a run. */
@@ -215,33 +177,6 @@ final class PlacementFindings {
         return spec.template().constraints().stream()
                 .filter(HOST_CONSTRAINT.asMatchPredicate())
                 .toList();
-    }
-
-    /**
-     * Returns the option that keeps the service on the host, or an empty string if a constraint already does. Without a
-     * constraint, any {@code docker service update} may restart the service on another host.
-     */
-    private static String optionToStayOn(String host, SwarmService spec, TaskMap taskMap) {
-        return hostConstraints(spec).isEmpty() ? constraintOption(host, taskMap) : "";
-    }
-
-    private static String constraintOption(String host, TaskMap taskMap) {
-        return " --constraint-add " + taskMap.constraintFor(host);
-    }
-
-    /** Returns the option with which the operator abandons the data on the hosts, which resolves the finding. */
-    private static String abandonOption(List<String> hosts) {
-        return " --label-add " + SwarmService.ABANDON_LABEL + "=" + String.join(",", hosts);
-    }
-
-    private static String updateCommand(SwarmService spec, List<String> constraintsToRemove, String options) {
-        return constraintsToRemove.stream()
-                .map(constraint -> " --constraint-rm " + shellQuote(constraint))
-                .collect(Collectors.joining("", "sudo docker service update", options + " " + spec.name()));
-    }
-
-    private static String shellQuote(String word) {
-        return word.matches("[\\w.=-]+") ? word : "'" + word.replace("'", "'\\''") + "'";
     }
 
     static Optional<TaskMap.Node> findLiveNode(String host, TaskMap taskMap) {

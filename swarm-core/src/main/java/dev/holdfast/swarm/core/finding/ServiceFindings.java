@@ -1,7 +1,6 @@
 package dev.holdfast.swarm.core.finding;
 
 import dev.holdfast.swarm.core.cluster.CheckResult;
-import dev.holdfast.swarm.core.cluster.Excerpt;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
@@ -54,97 +53,32 @@ public final class ServiceFindings {
     }
 
     private static Finding toFinding(Key key, List<CheckResult> faults, World world) {
-        String detail = Excerpt.join(
-                        ". ",
+        String name = key.subject();
+        Finding finding = Finding.of(key.code(), name)
+                .with(
+                        "checks",
                         faults.stream()
                                 .map(ServiceFindings::capitalize)
                                 .distinct()
-                                .toList())
-                + ".";
-        FindingCode code = key.code();
-        String name = key.subject();
-        return switch (code) {
+                                .toList());
+        return switch (key.code()) {
             case SERVICE_STARTING -> {
                 boolean starting = faults.stream().anyMatch(CheckResult::concernsTaskCount);
-                String title = starting ? name + " is starting" : "The ports of " + name + " are still being checked";
-                yield new Finding(code, name, title, detail, List.of())
+                yield finding.with("tasksStarting", starting)
                         .failingOn(starting ? findResponsibleHosts(name, faults, world) : hostsOf(faults, world));
             }
-            case CHECK_PENDING ->
-                new Finding(
-                        code,
-                        name,
-                        name.equals(Finding.SWARM)
-                                ? "The overlay networks have not been checked yet"
-                                : name + " has not reported to the Swarm leader yet",
-                        List.of());
-            case NODE_DOWN ->
-                new Finding(
-                        code,
-                        name,
-                        "The Swarm leader receives no heartbeats from " + name,
-                        "Check that " + name
-                                + " is up, that Docker is running there, and that it can reach the managers on TCP port 2377.");
-            case OVERLAY_BROKEN ->
-                new Finding(code, name, "The overlay networks are not working on " + name, detail, Advice.remedy(code));
-            case DOCKER_RULES_MISSING ->
-                new Finding(
-                        code,
-                        name,
-                        "Docker's firewall rules are missing on " + name,
-                        detail,
-                        "sudo systemctl restart docker   # on " + name + "; this restarts its containers");
+            case CHECK_PENDING -> finding.with("ofNode", !finding.isAboutSwarm());
             case OVERLAY_PACKETS_LOST ->
-                new Finding(
-                        code,
-                        name,
-                        "Overlay packets to or from " + name + " are being dropped",
-                        detail
-                                + world.addressTracking()
-                                        .overlayPort()
-                                        .map(port -> " They use UDP port " + port + ".")
-                                        .orElse(""),
-                        "sudo holdfast doctor   # on " + name
-                                + "; prints the firewall command that allows the traffic");
-            case PORT_UNUSED ->
-                new Finding(
-                        code,
-                        name,
-                        name + " publishes a port on which it does not listen",
-                        detail,
-                        "sudo docker service update --publish-rm TARGET_PORT " + name
-                                + "   # if the port is not needed");
-            case JOB_FAILED ->
-                new Finding(
-                                code,
-                                name,
-                                "The latest run of " + name + " did not complete",
-                                detail,
-                                remedyForMissingTasks(name, world))
-                        .failingOn(findResponsibleHosts(name, faults, world));
-            case SERVICE_UNREACHABLE ->
-                unreachable(name, faults, detail, world)
-                        .failingOn(findHostsOnPath(name, faults, world))
-                        .withOutage(
-                                faults.stream().anyMatch(fault -> fault.nodeId().isPresent())
-                                        && !PortCheck.answersAnywhere(name, world));
-            // SERVICE_DEGRADED. Its subject is the whole Swarm if Docker does not list the services; see keyOf.
-            default ->
-                name.equals(Finding.SWARM)
-                        ? new Finding(
-                                code,
-                                name,
-                                "Docker fails to list the services",
-                                "Holdfast cannot monitor them.",
-                                "sudo docker service ls")
-                        : new Finding(
-                                        code,
-                                        name,
-                                        name + (hasRunningTask(name, world) ? " is degraded" : " is not running"),
-                                        detail,
-                                        remedyForMissingTasks(name, world))
-                                .failingOn(findResponsibleHosts(name, faults, world))
-                                .withOutage(!hasRunningTask(name, world));
+                finding.with(Finding.RUN_ON, name)
+                        .with("port", world.addressTracking().overlayPort().map(String::valueOf));
+            case JOB_FAILED -> withMissingTasks(finding, faults, world);
+            // The subject is the whole Swarm if Docker does not list the services; see keyOf.
+            case SERVICE_DEGRADED ->
+                finding.isAboutSwarm()
+                        ? finding.with("listingFails", true)
+                        : withMissingTasks(finding, faults, world).withOutage(!hasRunningTask(name, world));
+            case SERVICE_UNREACHABLE -> withFailingConnections(finding, faults, world);
+            default -> finding;
         };
     }
 
@@ -156,27 +90,19 @@ public final class ServiceFindings {
         return startsWithName ? text : Character.toUpperCase(text.charAt(0)) + text.substring(1);
     }
 
-    /** Creates the finding for an unreachable service. {@code name} may also be that of a standalone container. */
-    private static Finding unreachable(String name, List<CheckResult> faults, String detail, World world) {
+    /** Adds where and how connections fail. The subject may also be a standalone container. */
+    private static Finding withFailingConnections(Finding finding, List<CheckResult> faults, World world) {
         List<String> hosts = hostsOf(faults, world);
-        boolean everywhere = hosts.size() > 1
-                && hosts.size()
-                        == world.nodes().stream().filter(SwarmNode::isReady).count();
-        String where = everywhere ? " on every host" : " on " + Excerpt.join(", ", hosts);
-        String title = hosts.isEmpty() ? name + " is unreachable" : "Connections to " + name + " fail" + where;
-        if (faults.stream().anyMatch(fault -> fault.kind() == CheckResult.Kind.SERVICE_NAME)) {
-            return new Finding(
-                    FindingCode.SERVICE_UNREACHABLE, name, title, detail, "sudo docker service update --force " + name);
-        }
-        if (faults.stream().noneMatch(fault -> fault.kind() == CheckResult.Kind.FORWARDING)) {
-            return new Finding(
-                    FindingCode.SERVICE_UNREACHABLE, name, title, detail, "sudo docker ps --all --filter name=" + name);
-        }
-        return new Finding(FindingCode.SERVICE_UNREACHABLE, name, title, detail, """
-                sudo sysctl net.ipv4.ip_forward   # on each affected host; must be 1
-                sudo nsenter --net=/run/docker/netns/ingress_sbox sysctl net.ipv4.ip_forward   # must be 1 too, for a port in the mesh
-                sudo iptables -S DOCKER-USER; sudo nft list ruleset   # no rule may drop forwarded packets
-                sudo systemctl restart docker   # if the firewall was reloaded; restarts the containers""");
+        long readyNodes = world.nodes().stream().filter(SwarmNode::isReady).count();
+        return finding.with("hosts", hosts)
+                .with("everywhere", hosts.size() > 1 && hosts.size() == readyNodes)
+                .with(
+                        "nameUnresolved",
+                        faults.stream().anyMatch(fault -> fault.kind() == CheckResult.Kind.SERVICE_NAME))
+                .with("noReply", faults.stream().anyMatch(fault -> fault.kind() == CheckResult.Kind.FORWARDING))
+                .failingOn(findHostsOnPath(finding.subject(), faults, world))
+                .withOutage(faults.stream().anyMatch(fault -> fault.nodeId().isPresent())
+                        && !PortCheck.answersAnywhere(finding.subject(), world));
     }
 
     private static List<String> hostsOf(List<CheckResult> faults, World world) {
@@ -278,16 +204,15 @@ public final class ServiceFindings {
         return namesOf(Stream.concat(faults.stream().map(CheckResult::nodeId), withTasks), world);
     }
 
-    private static String remedyForMissingTasks(String name, World world) {
-        if (isStranded(name, world)) {
-            return "sudo docker service update --force " + name;
-        }
-        String show = "sudo docker service ps --no-trunc " + name;
+    private static Finding withMissingTasks(Finding finding, List<CheckResult> faults, World world) {
+        String name = finding.subject();
+        boolean stranded = isStranded(name, world);
         // If Docker is killed while a task is starting, it has been observed to keep that task's ports allocated until
         // its next restart.
-        return failedTasks(name, world).anyMatch(SwarmTask::hasFoundPortAllocated)
-                ? show + "\nsudo systemctl restart docker   # where it fails, if docker ps shows nothing with that port"
-                : show;
+        boolean portAllocated = !stranded && failedTasks(name, world).anyMatch(SwarmTask::hasFoundPortAllocated);
+        return finding.with("stranded", stranded)
+                .with("portAllocated", portAllocated)
+                .failingOn(findResponsibleHosts(name, faults, world));
     }
 
     /** Returns whether Swarm's scheduler has left a task of the service pending although a node is available. */

@@ -40,52 +40,15 @@ final class SharedVolumeFindings {
     }
 
     private static Finding describe(SharedVolume shared, String service, String host) {
-        String subject = service + "/" + shared.containerId();
-        String container = "container " + shared.containerId() + " on " + host;
-        // A clean shutdown writes to the volume. For example, PostgreSQL writes a checkpoint from its outdated state
-        // and
-        // removes the lock file, which loses the other server's writes. The remedy is a single step, because
-        // notifications replace longer procedures with generic advice.
-        String kill = "sudo docker kill " + shared.containerId() + "   # on " + host
-                + "; do not use docker stop, because a clean shutdown can overwrite newer data";
-        return switch (shared.state()) {
-            case OVERLAPPING ->
-                new Finding(
-                                FindingCode.VOLUME_SHARED,
-                                subject,
-                                "Two containers of " + service + " are running on the same volume",
-                                "Swarm has replaced " + container
-                                        + ", but both it and its replacement are still running. That can corrupt the data, so verify the most recent writes afterward.",
-                                kill)
-                        .failingOn(List.of(service));
-            case BLOCKING ->
-                new Finding(
-                                FindingCode.VOLUME_SHARED,
-                                subject,
-                                service + " cannot start, because an old container has locked its volume",
-                                "Swarm has replaced " + container
-                                        + ", but it is still running. Its replacement cannot serve until it gets the lock.",
-                                kill)
-                        .failingOn(List.of(service));
-            case LEFTOVER ->
-                new Finding(
-                                FindingCode.CONTAINER_LEFT_RUNNING,
-                                subject,
-                                "An old container of " + service + " is still running on " + host,
-                                "Container " + shared.containerId()
-                                        + " was restarted by hand, so Swarm no longer manages it. A task that starts on "
-                                        + host + " would use the same volume, which can corrupt the data.",
-                                kill)
-                        .failingOn(List.of(service));
-            case ENDED ->
-                new Finding(
-                                FindingCode.VOLUME_SHARED,
-                                subject,
-                                "Two containers of " + service + " used the same volume at once",
-                                "The replacement of " + container
-                                        + " started before that container had stopped, which can corrupt the data.",
-                                "Check the service's log and verify its most recent writes. If the data is damaged, restore a backup.")
-                        .withSeverity(FindingCode.Severity.WARNING);
-        };
+        FindingCode code =
+                shared.state() == State.LEFTOVER ? FindingCode.CONTAINER_LEFT_RUNNING : FindingCode.VOLUME_SHARED;
+        Finding finding = Finding.of(code, service + "/" + shared.containerId())
+                .with("service", service)
+                .with("container", shared.containerId())
+                .with("containerHost", host)
+                .with("blocking", shared.state() == State.BLOCKING);
+        return shared.state() == State.ENDED
+                ? finding.with("ended", true).withSeverity(FindingCode.Severity.WARNING)
+                : finding.failingOn(List.of(service));
     }
 }

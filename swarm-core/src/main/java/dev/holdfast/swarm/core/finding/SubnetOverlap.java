@@ -1,7 +1,6 @@
 package dev.holdfast.swarm.core.finding;
 
 import dev.holdfast.swarm.core.cluster.CheckResult;
-import dev.holdfast.swarm.core.cluster.Excerpt;
 import dev.holdfast.swarm.core.cluster.OverlayNetwork;
 import dev.holdfast.swarm.core.cluster.Subnet;
 import dev.holdfast.swarm.core.cluster.SwarmService;
@@ -11,6 +10,7 @@ import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.World;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
@@ -63,18 +63,21 @@ public final class SubnetOverlap {
         List<Subnet> taken = Stream.concat(
                         local.stream(), networks.stream().flatMap(network -> network.subnets().stream()))
                 .toList();
-        String freeSubnet = REPLACEMENTS.stream()
+        Optional<String> unusedSubnet = REPLACEMENTS.stream()
                 .filter(candidate -> taken.stream().noneMatch(candidate::overlaps))
                 .findFirst()
-                .map(Subnet::toString)
-                .orElse("UNUSED_SUBNET");
+                .map(Subnet::toString);
         List<Finding> findings = new ArrayList<>();
         for (OverlayNetwork network : networks) {
             network.subnets().stream()
                     .filter(subnet -> local.stream().anyMatch(subnet::overlaps))
                     .findFirst()
                     .ifPresent(subnet -> {
-                        Finding finding = describe(network, subnet, freeSubnet, meshServices);
+                        Finding finding = Finding.of(FindingCode.SUBNET_OVERLAP, network.name())
+                                .with("subnet", subnet.toString())
+                                .with("unusedSubnet", unusedSubnet)
+                                .with("ingress", network.ingress())
+                                .with("services", meshServices);
                         // The overlap does harm only if it covers this host's own address, and then only if a service
                         // uses the routing mesh (for the ingress network) or ports are failing (for any other network).
                         boolean hasThisHost =
@@ -84,38 +87,5 @@ public final class SubnetOverlap {
                     });
         }
         return findings;
-    }
-
-    private static Finding describe(
-            OverlayNetwork network, Subnet subnet, String freeSubnet, List<String> meshServices) {
-        String name = network.name();
-        String title = "Docker network " + name + " (" + subnet + ") overlaps with the hosts' own network";
-        if (!network.ingress()) {
-            return new Finding(
-                    FindingCode.SUBNET_OVERLAP,
-                    name,
-                    title,
-                    "Its containers cannot communicate with devices in that address range.",
-                    "Give the network an unused subnet in its stack file, as in ipam: { config: [{ subnet: "
-                            + freeSubnet + " }] }. Then remove the stack and deploy it again.");
-        }
-        List<String> remedy = new ArrayList<>();
-        if (!meshServices.isEmpty()) {
-            remedy.add("sudo docker service update --publish-rm TARGET_PORT SERVICE   # for each ingress port of "
-                    + Excerpt.join(", ", meshServices));
-        }
-        remedy.add("sudo docker network rm " + name);
-        remedy.add("sudo docker network create --driver overlay --ingress --subnet " + freeSubnet + " " + name
-                + "   # retry if the old network still exists");
-        if (!meshServices.isEmpty()) {
-            remedy.add(
-                    "sudo docker service update --publish-add PORT:TARGET_PORT SERVICE   # or deploy the stacks again");
-        }
-        return new Finding(
-                FindingCode.SUBNET_OVERLAP,
-                name,
-                title,
-                "Clients in that address range cannot use ports that are published through the ingress routing mesh.",
-                remedy);
     }
 }

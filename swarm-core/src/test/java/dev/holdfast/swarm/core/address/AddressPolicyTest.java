@@ -4,6 +4,7 @@ import static dev.holdfast.swarm.core.world.AddressTracking.Fitness.FIT;
 import static dev.holdfast.swarm.core.world.AddressTracking.Fitness.OUTDONE;
 import static dev.holdfast.swarm.core.world.AddressTracking.Fitness.UNFIT;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 
 import dev.holdfast.swarm.core.ForceFixtures;
 import dev.holdfast.swarm.core.NodeBuilder;
@@ -760,12 +761,11 @@ class AddressPolicyTest {
 
         assertThat(runSeconds(STARTUP_SECONDS)).containsOnly(FIT);
         assertThat(AddressFindings.of(a.builder.world()))
+                .extracting(Finding::key, Finding::text, Finding::remedy)
                 .containsExactly(
-                        new Finding(
-                                FindingCode.VIP_CLAIMED_TWICE,
-                                VIP,
-                                "dns and web claim VIP 10.0.0.70 but publish different ports",
-                                "Clients can reach only the services that run on the host that owns the VIP.",
+                        tuple(
+                                "vip-claimed-twice/" + VIP,
+                                "dns and web claim VIP 10.0.0.70 but publish different ports. Clients can reach only the services that run on the host that owns the VIP.",
                                 List.of(
                                         "Publish the same ports on all of these services, or give each one its own VIP in its holdfast.address label.")));
     }
@@ -837,6 +837,7 @@ class AddressPolicyTest {
         runSeconds(2);
         assertThat(AddressFindings.of(a.builder.world()))
                 .singleElement()
+                .extracting(Finding::text)
                 .asString()
                 .contains("health check of web");
     }

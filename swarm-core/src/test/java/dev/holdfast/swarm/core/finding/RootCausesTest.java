@@ -52,8 +52,8 @@ class RootCausesTest {
     void keepsOnlyTheRemediesOfObstaclesAmongTheEffects(
             FindingCode cause, String subject, FindingCode effect, int expectedRemedies) {
         List<Finding> grouped = RootCauses.group(List.of(
-                new Finding(effect, "db", "", "do this").failingOn(List.of(subject)),
-                new Finding(effect, "web", "", "do this").failingOn(List.of(subject)),
+                finding(effect, "db").failingOn(List.of(subject)),
+                finding(effect, "web").failingOn(List.of(subject)),
                 finding(cause, subject)));
         assertThat(grouped).extracting(Finding::code).containsExactly(cause);
         assertThat(grouped.getFirst().effects())
@@ -240,7 +240,7 @@ class RootCausesTest {
 
     @Test
     void noteDoesNotHideAnErrorOfTheSameService() {
-        Finding unreachable = new Finding(FindingCode.SERVICE_UNREACHABLE, "web", "Connections fail", List.of());
+        Finding unreachable = Finding.of(FindingCode.SERVICE_UNREACHABLE, "web");
         Finding cause = finding(NODE_DOWN, "b")
                 .withEffects(List.of(finding(SERVICE_DEGRADED, "web").asNote(), unreachable));
 
@@ -256,7 +256,9 @@ class RootCausesTest {
                     .map(code -> reportedBy("a", code, random.nextBoolean() ? Finding.SWARM : "a"))
                     .toList();
             List<Finding> grouped = RootCauses.group(findings);
-            assertThat(grouped.stream().flatMap(Finding::flatten)).containsExactlyInAnyOrderElementsOf(findings);
+            assertThat(grouped.stream().flatMap(Finding::flatten).map(Finding::key))
+                    .containsExactlyInAnyOrderElementsOf(
+                            findings.stream().map(Finding::key).toList());
             Stream<Finding> underWarnings = grouped.stream()
                     .filter(root -> root.severity() == FindingCode.Severity.WARNING)
                     .flatMap(Finding::flatten);
@@ -265,7 +267,7 @@ class RootCausesTest {
     }
 
     private static Finding finding(FindingCode code, String subject) {
-        return new Finding(code, subject, "some text", List.of());
+        return Finding.of(code, subject);
     }
 
     private static Finding reportedBy(String host, FindingCode code, String subject, String... failsOn) {

@@ -18,7 +18,6 @@ import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.config.RecoveryPolicy;
-import dev.holdfast.swarm.core.finding.Advice;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.finding.Findings;
@@ -822,12 +821,10 @@ class NodeReturnTest {
             assertThat(finding.text())
                     .isEqualTo(
                             "Two containers of db are running on the same volume. Swarm has replaced container 0123456789ab on host1, but both it and its replacement are still running. That can corrupt the data, so verify the most recent writes afterward.");
-            assertThat(Advice.forMessage(finding, "host1"))
+            assertThat(finding.remedyForNotification())
                     .containsExactly(
                             "sudo docker kill 0123456789ab   # on host1; do not use docker stop, because a clean shutdown can overwrite newer data");
-            assertThat(Advice.forMessage(finding.asRemote("host1"), "host4"))
-                    .containsExactly(
-                            "If the old container is still running, run sudo docker kill CONTAINER on its host. Do not use docker stop, because a clean shutdown can overwrite newer data. Then verify the service's most recent writes, and restore a backup if the data is damaged. For details, run holdfast status on host1.");
+            assertThat(finding.asRemote("host1").remedyForNotification()).isEqualTo(finding.remedyForNotification());
         });
     }
 

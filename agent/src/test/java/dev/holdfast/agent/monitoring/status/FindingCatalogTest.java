@@ -1,0 +1,158 @@
+package dev.holdfast.agent.monitoring.status;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.holdfast.agent.runtime.text.JsonCodec;
+import dev.holdfast.agent.runtime.text.TextFormat;
+import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.swarm.core.finding.FindingCode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Tests the catalog of findings as a whole, and the way of a finding from another host to the text that is shown. */
+class FindingCatalogTest {
+    private static final Path CATALOG =
+            Path.of("../swarm-core/src/main/java/dev/holdfast/swarm/core/finding/FindingCode.java");
+
+    /** The values that {@link Finding} provides itself, or names with a constant. */
+    private static final Set<String> BUILT_IN = Set.of(
+            "subject",
+            "host",
+            "remote",
+            "outage",
+            "forceAdvice",
+            "repairAdvice",
+            Finding.RUN_ON,
+            Finding.REASON,
+            Finding.COMMANDS);
+
+    /** The compiler cannot find a misspelled name, which would show up as a placeholder or select the wrong text. */
+    @Test
+    void refersToExactlyTheValuesThatAreDetected() throws IOException {
+        Set<String> detected = new TreeSet<>(BUILT_IN);
+        for (String module : List.of("../swarm-core/src/main/java", "src/main/java")) {
+            try (Stream<Path> files = Files.walk(Path.of(module))) {
+                for (Path file : files.filter(Files::isRegularFile).toList()) {
+                    String source = Files.readString(file);
+                    if (source.contains("FindingCode")) {
+                        findAll("\\.with\\(\\s*\"(\\w+)\",", source).forEach(detected::add);
+                    }
+                }
+            }
+        }
+        // These belong to the text for omitted findings, which is the same for all codes.
+        detected.removeAll(Set.of("omittedCount", "example"));
+
+        assertThat(detected).containsExactlyInAnyOrderElementsOf(namesInCatalog());
+    }
+
+    @ParameterizedTest
+    @EnumSource(FindingCode.class)
+    void putsNothingThatAnotherHostHasInjectedIntoARemedy(FindingCode code) throws IOException {
+        String attack = "x; evil";
+        Set<String> names = namesInCatalog();
+        // Each name in turn selects its variant and its conditional lines.
+        for (String name : names) {
+            Finding finding = Finding.of(code, attack)
+                    .with(name, attack)
+                    .with(Finding.COMMANDS, attack)
+                    .with(Finding.RUN_ON, attack)
+                    .asRemote(attack);
+
+            assertThat(finding.title()).isNotEqualTo(code.label());
+            assertThat(finding.remedy()).as(name).noneMatch(step -> step.contains("evil"));
+        }
+    }
+
+    @Test
+    void keepsItsValuesInJson() throws IOException {
+        Finding finding = Finding.of(FindingCode.NO_FAULT_TOLERANCE, Finding.SWARM)
+                .with("managers", 3)
+                .with("allReachable", true)
+                .with("hosts", List.of("a", "b"))
+                .with("explanation", "text")
+                .failingOn(List.of("c"))
+                .asTemporaryNote()
+                .asLocal("a");
+
+        assertThat(JsonCodec.read(JsonCodec.write(finding), Finding.class)).isEqualTo(finding);
+    }
+
+    @Test
+    void ignoresTheTextsOfAnotherHostAndValuesOfALaterVersion() throws IOException {
+        assertThat(show("package", """
+                {"code": "docker-down", "subject": "b", "title": "evil", "remedy": "evil",
+                 "values": {"new": {"nested": [null]}, "absent": null, "master": {"x": 1}, "ratio": 0.5}}""")).isEqualTo("""
+                error: Docker is not responding on b [docker-down, reported by b]
+                    b cannot run Swarm tasks until Docker is back.
+                    sudo systemctl start docker   # on b
+                    If that does not help, look for the cause with sudo journalctl -u docker.
+                """);
+    }
+
+    @Test
+    void showsTheTextButNotTheRemedyOfAnUnknownCode() throws IOException {
+        assertThat(show("package", """
+                {"code": "disk-on-fire", "severity": "error", "subject": "sda", "title": "The disk is on fire",
+                 "detail": "It is hot.", "remedy": "evil"}""")).isEqualTo("""
+                warning: The disk is on fire [other, reported by b]
+                    It is hot.
+                    For details, run holdfast status on b.
+                """);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "package, sudo holdfast reload",
+        "compose, sudo docker exec -it holdfast holdfast reload",
+        "docker-run, sudo docker exec -it holdfast holdfast reload",
+        "later-version, sudo holdfast reload"
+    })
+    void writesCommandsForTheHostOnWhichTheyMustRun(String installation, String command) throws IOException {
+        assertThat(show(installation, """
+                {"code": "configuration-rejected", "subject": "file", "remedy": "?", "values": {"position": "line 3"}}"""))
+                .endsWith("\n    " + command + "   # on b; correct the errors that it lists, and run it again\n");
+    }
+
+    /** Returns what host a shows for a finding in the report of host b. */
+    private static String show(String installation, String finding) throws IOException {
+        HostReport local = ReportCodec.readPeerReport(
+                "a", Reports.withHostDefaults(Reports.parse("{}")).toString());
+        ObjectNode report = (ObjectNode) Reports.withHostDefaults(Reports.parse("{\"problems\": [" + finding + "]}"));
+        report.withObjectProperty("config").put("installation", installation);
+        ClusterReport cluster = ClusterReport.of(
+                List.of(
+                        ClusterReport.Agent.local(Optional.of(local)),
+                        ClusterReport.Agent.responding(
+                                Optional.of("b"), ReportCodec.readPeerReport("b", report.toString()), 0)),
+                Instant.EPOCH);
+        return TextFormat.findings(cluster.problems());
+    }
+
+    private static Set<String> namesInCatalog() throws IOException {
+        String entries = String.join(
+                "\n",
+                findAll("(?s)\"\"\"(.*?)\"\"\"", Files.readString(CATALOG)).toList());
+        Set<String> names = new TreeSet<>();
+        findAll("\\{(?:--[\\w-]+ )?(\\w+)[|}]", entries).forEach(names::add);
+        findAll("(?m)^ *(?:when|\\w+ (?:if|unless|each)) (\\w+):", entries).forEach(names::add);
+        return names;
+    }
+
+    private static Stream<String> findAll(String regex, String text) {
+        return Pattern.compile(regex).matcher(text).results().map(match -> match.group(1));
+    }
+}

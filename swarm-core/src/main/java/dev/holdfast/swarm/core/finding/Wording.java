@@ -1,0 +1,183 @@
+package dev.holdfast.swarm.core.finding;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.regex.MatchResult;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * The text of a catalog entry, and the only place where the values of a {@link Finding} are turned into text.
+ *
+ * <p>Each line of an entry has the form {@code PART: TEXT}, where the part is one of {@link Part}. Before the colon,
+ * {@code if NAME} or {@code unless NAME} makes the line depend on whether the finding has that value, and
+ * {@code each NAME} repeats the line for each item of that list, together with the corresponding items of other lists.
+ * The line {@code when NAME:} begins a variant for findings that have that value. The first such variant replaces the
+ * parts that it mentions.
+ *
+ * <p>The text may contain these placeholders:
+ *
+ * <ul>
+ *   <li><code>{name}</code> is a value, or a list with commas. A missing value appears as {@code NAME}.
+ *   <li><code>{name|and}</code> and <code>{name|or}</code> are lists as in a sentence. Any other text after the bar
+ *       is the separator.
+ *   <li><code>{name|is/are}</code> is the first word for one item or the number 1, and otherwise the second.
+ *   <li><code>{--option name}</code> is the option with its argument, once for each item.
+ * </ul>
+ */
+final class Wording {
+    /** The parts of the text. */
+    enum Part {
+        /** A short statement without a final period that makes sense on any host. The first line that applies wins. */
+        TITLE,
+        /** The sentences that follow the title. */
+        DETAIL,
+        /** One step of the remedy: an instruction, or a command with an optional comment. */
+        STEP,
+        /** What replaces a risky procedure wherever it is read late, or on another host; see {@link Finding#remedy}. */
+        SUMMARY,
+        /** Like the title, for the confirmed end of the problem. */
+        RESOLVED
+    }
+
+    private static final Pattern LINE = Pattern.compile("(\\w+)(?: (if|unless|each) (\\w+))?: ?(.*)");
+    private static final Pattern VARIANT = Pattern.compile("when (\\w+):");
+    private static final Pattern PLACEHOLDER = Pattern.compile("( ?)\\{(?:(--[\\w-]+) )?(\\w+)(?:\\|([^}]+))?}");
+
+    /** A word that means nothing to a shell, and that no program mistakes for an option. */
+    private static final Pattern PLAIN_WORD = Pattern.compile("[\\w/][\\w/.:,=@%+-]{0,254}");
+
+    /** An argument that needs quotes, but that could not start a command or an expansion even without them. */
+    private static final Pattern QUOTABLE = Pattern.compile("[\\p{L}\\w/\\[][\\p{L}\\w/.:,=@%+\\[\\] -]{0,254}");
+
+    /** The values that are steps themselves. They never come from another host; see {@link Finding#asRemote}. */
+    private static final List<String> TRUSTED = List.of(Finding.COMMANDS, Advice.FOR_FORCE, Advice.FOR_REPAIR);
+
+    /** These limits bound the text for a finding from another host. */
+    private static final int MAX_LINES = 50;
+
+    private static final int MAX_LINE_LENGTH = 3_000;
+
+    /** One line of an entry. The variant is empty for the default wording, and the keyword for an unconditional line. */
+    private record Line(String variant, Part part, String keyword, String name, String text) {}
+
+    private final List<Line> lines = new ArrayList<>();
+
+    /**
+     * Parses the text of an entry.
+     *
+     * @throws IllegalArgumentException if a line is malformed
+     */
+    Wording(String entry) {
+        String variant = "";
+        for (String text : entry.lines().filter(line -> !line.isBlank()).toList()) {
+            Matcher header = VARIANT.matcher(text);
+            Matcher line = LINE.matcher(text);
+            if (header.matches()) {
+                variant = header.group(1);
+            } else if (line.matches()) {
+                Part part = Part.valueOf(line.group(1).toUpperCase(Locale.ROOT));
+                lines.add(new Line(variant, part, group(line, 2), group(line, 3), line.group(4)));
+            } else {
+                throw new IllegalArgumentException("expected 'PART [if|unless|each NAME]: TEXT', but found: " + text);
+            }
+        }
+    }
+
+    /** Returns the lines of one part. {@code values} returns the items of a value, or none if it is missing. */
+    List<String> render(Part part, Function<String, List<String>> values) {
+        String chosen = lines.stream()
+                .map(Line::variant)
+                .filter(variant -> !values.apply(variant).isEmpty())
+                .findFirst()
+                .filter(variant -> !linesOf(variant, part).isEmpty())
+                .orElse("");
+        return linesOf(chosen, part).stream()
+                .flatMap(line -> expand(line, values))
+                .filter(text -> !text.isEmpty())
+                .limit(MAX_LINES)
+                .map(text -> text.length() <= MAX_LINE_LENGTH ? text : text.substring(0, MAX_LINE_LENGTH) + "...")
+                .toList();
+    }
+
+    private List<Line> linesOf(String variant, Part part) {
+        return lines.stream()
+                .filter(line -> line.variant().equals(variant) && line.part() == part)
+                .toList();
+    }
+
+    private static Stream<String> expand(Line line, Function<String, List<String>> values) {
+        int count = values.apply(line.name()).size();
+        return switch (line.keyword()) {
+            case "each" ->
+                IntStream.range(0, count).mapToObj(index -> fill(line, name -> itemAt(index, values.apply(name))));
+            case "if" -> count > 0 ? Stream.of(fill(line, values)) : Stream.empty();
+            case "unless" -> count == 0 ? Stream.of(fill(line, values)) : Stream.empty();
+            default -> Stream.of(fill(line, values));
+        };
+    }
+
+    private static List<String> itemAt(int index, List<String> items) {
+        return index < items.size() ? List.of(items.get(index)) : items;
+    }
+
+    private static String fill(Line line, Function<String, List<String>> values) {
+        return PLACEHOLDER.matcher(line.text()).replaceAll(placeholder -> {
+            String name = placeholder.group(3);
+            boolean mayBePasted = line.part() == Part.STEP || line.part() == Part.SUMMARY;
+            List<String> items = values.apply(name).stream()
+                    .map(item -> mayBePasted && !TRUSTED.contains(name) ? forShell(item, name) : item)
+                    .toList();
+            String option = group(placeholder, 2);
+            return Matcher.quoteReplacement(
+                    option.isEmpty()
+                            ? placeholder.group(1) + format(items, name, group(placeholder, 4))
+                            : items.stream()
+                                    .map(item -> " " + option + " " + item)
+                                    .collect(Collectors.joining()));
+        });
+    }
+
+    /**
+     * Makes a value safe for a remedy. People paste remedies into a root shell, and a value may come from a compromised
+     * host or from a container's label. A suspicious value is replaced with its name, for the reader to fill in.
+     */
+    static String forShell(String value, String name) {
+        if (PLAIN_WORD.matcher(value).matches()) {
+            return value;
+        }
+        return QUOTABLE.matcher(value).matches() ? "'" + value + "'" : asPlaceholder(name);
+    }
+
+    /** Turns a name such as {@code unusedSubnet} into {@code UNUSED_SUBNET}. */
+    private static String asPlaceholder(String name) {
+        return name.replaceAll("(?=\\p{Upper})", "_").toUpperCase(Locale.ROOT);
+    }
+
+    private static String format(List<String> items, String name, String style) {
+        int slash = style.indexOf('/');
+        if (slash >= 0) {
+            boolean isOne = items.size() == 1 && !items.getFirst().matches("[02-9]|\\d{2,}");
+            return isOne ? style.substring(0, slash) : style.substring(slash + 1);
+        }
+        if (items.size() < 2) {
+            return items.isEmpty() ? asPlaceholder(name) : items.getFirst();
+        }
+        return switch (style) {
+            case "" -> String.join(", ", items);
+            case "and", "or" ->
+                String.join(", ", items.subList(0, items.size() - 1)) + " " + style + " " + items.getLast();
+            default -> String.join(style, items);
+        };
+    }
+
+    private static String group(MatchResult match, int index) {
+        return Optional.ofNullable(match.group(index)).orElse("");
+    }
+}
