@@ -18,20 +18,14 @@ soak() {
   while [ $# -gt 0 ]; do
     case $1 in
       vrrp | fuzz | simulation | faults | keepalived | attack | swarm | week | arm64 | release) part=$1 ;;
-      --minutes) minutes=$(positive "$1" "${2:-}") && shift || exit 2 ;;
-      --seed) seed=$(positive "$1" "${2:-}") && shift || exit 2 ;;
-      --engine) engine=$(release_name "${2:-}") && shift || exit 2 ;;
-      *)
-        say "dev: unknown soak argument '$1'; expected vrrp, fuzz, simulation, faults, keepalived, attack, swarm, chaos, week, arm64, release, --minutes N, --seed N or --engine RELEASE"
-        exit 2
-        ;;
+      --minutes) require_positive "$@" && minutes=$2 && shift ;;
+      --seed) require_positive "$@" && seed=$2 && shift ;;
+      --engine) require_release "$@" && engine=$2 && shift ;;
+      *) usage_error "unknown soak argument '$1'; expected vrrp, fuzz, simulation, faults, keepalived, attack, swarm, chaos, week, arm64, release, --minutes N, --seed N or --engine RELEASE" ;;
     esac
     shift
   done
-  if [ -n "$engine" ] && [ "$part" != swarm ]; then
-    say "dev: --engine applies only to soak swarm and soak chaos"
-    exit 2
-  fi
+  [[ -z $engine || $part == swarm ]] || usage_error "--engine applies only to soak swarm and soak chaos"
   case $part in
     vrrp | faults | keepalived | attack | swarm | week | arm64 | release)
       setup lab
@@ -59,19 +53,12 @@ soak_maven() {
   maven --threads 1 -Dmaven.test.redirectTestOutputToFile=false "$@"
 }
 
-positive() {
-  case $2 in
-    '' | *[!0-9]* | 0*)
-      say "dev: $1 takes a positive integer, not '$2'"
-      return 1
-      ;;
-    *) printf '%s\n' "$2" ;;
-  esac
+require_positive() {
+  [[ ${2:-} =~ ^[1-9][0-9]*$ ]] || usage_error "$1 takes a positive integer, not '${2:-}'"
 }
 
-release_name() {
-  [[ $1 == trixie || $1 == sid ]] || die "--engine takes trixie or sid, not '$1'"
-  printf '%s\n' "$1"
+require_release() {
+  [[ ${2:-} == trixie || ${2:-} == sid ]] || usage_error "$1 takes trixie or sid, not '${2:-}'"
 }
 
 # Prints "MODULE CLASS METHOD" for every fuzz test.
@@ -225,23 +212,33 @@ soak_week() {
   soak_note $status "week: $(count_tests)" "$log" "./dev soak week"
 }
 
-# The chaos test has its own options and summary.
+# The chaos test has its own options and summary. It checks the recipes itself, because only the built lab can parse
+# them.
 soak_chaos() {
-  local engine='' engine_root='' machines='' options=()
+  local engine='' engine_root='' machines='' tool=holdfast options=()
   while [ $# -gt 0 ]; do
+    [[ $1 != --*=* ]] || set -- "${1%%=*}" "${1#*=}" "${@:2}"
     case $1 in
-      --engine) engine=$(release_name "${2:-}") && shift || exit 2 ;;
+      --engine) require_release "$@" && engine=$2 && shift ;;
+      --episodes | --seed) require_positive "$@" && options+=("$1" "$2") && shift ;;
+      --logs) require_value "$@" && options+=("$1" "$2") && shift ;;
+      --with) require_value "$@" && tool=$2 && options+=("$1" "$2") && shift ;;
       --machines) machines=$root/lab/target/engines/machines && options+=("$1") ;;
-      *) options+=("$1") ;;
+      --back-to-back | --tidy | --unpinned | --hold | [!-]*) options+=("$1") ;;
+      *) usage_error "unknown chaos option '$1'; ./dev soak --help lists the options" ;;
     esac
     shift
   done
+  [[ $tool == holdfast || $tool == keepalived ]] || usage_error "--with takes holdfast or keepalived, not '$tool'"
+  if [ -n "$machines" ]; then
+    [ "$tool" = holdfast ] || usage_error "--machines only works with --with holdfast"
+    [ "$native" = amd64 ] || die "--machines needs an x86-64 CPU, because user-mode Linux runs on no other"
+    [ -z "${DOCKERD:-}" ] || die "--machines runs Debian's Docker package. Unset DOCKERD, and choose a release with --engine"
+  fi
   setup lab
   unpack_shop
   mkdir -p "$soak_logs"
   if [ -n "$machines" ]; then
-    [ "$native" = amd64 ] || die "--machines needs an x86-64 CPU, because user-mode Linux runs on no other"
-    [ -z "${DOCKERD:-}" ] || die "--machines runs Debian's Docker package. Unset DOCKERD, and choose a release with --engine"
     tools socat:socat patchelf:patchelf mmdebstrap:mmdebstrap
     mkdir -p "$machines"
     machine_kernel "$machines"

@@ -64,6 +64,12 @@ with_tar() {
 
 # Nothing runs until the last line, so a truncated download of this script has no effect.
 main() {
+  usage="Usage: curl -fsSL $url/install.sh | sh"
+  case $* in
+    '') ;;
+    -h | --help) echo "$usage"; exit ;;
+    *) echo "$usage" >&2; exit 2 ;;
+  esac
   case $(uname -sm) in
     'Linux x86_64') arch=amd64 ;;
     'Linux aarch64') arch=arm64 ;;
@@ -81,4 +87,4 @@ main() {
   fi
 }
 
-main </dev/null
+{ main "$@" </dev/null; }

@@ -15,6 +15,12 @@ other_files() {
   find usr -path "${home#/}" -prune -o ! -type d -print
 }
 
+usage='Usage: sudo ./install.sh [--remove]'
+case $* in
+  '' | --remove) ;;
+  -h | --help) echo "$usage"; exit ;;
+  *) echo "$usage" >&2; exit 2 ;;
+esac
 [ "$(id -u)" = 0 ] || die "this script must be run as root; use sudo"
 command -v systemctl >/dev/null || die "this script requires systemd. To use another init system, copy usr/lib/holdfast from the archive with cp -a, and have it run bin/holdfast run -c FILE"
 if dpkg-query --search "$home/bin/holdfast" >/dev/null 2>&1 || rpm --query holdfast >/dev/null 2>&1; then
@@ -26,20 +32,16 @@ umask 077
 exec 9>/run/holdfast-install.lock
 umask 022
 flock -n 9 || die "another install.sh is already running"
-case ${1:-} in
-  '') ;;
-  --remove)
-    [ -e "$home" ] || die "Holdfast is not installed"
-    "$home/lib/setup" before-remove
-    systemctl --quiet disable holdfast.service || true
-    other_files | while read -r file; do rm -f "/$file"; done
-    rm -rf "$home" /usr/share/holdfast /usr/share/doc/holdfast
-    systemctl daemon-reload || true
-    echo 'Removed Holdfast. The configuration in /etc/holdfast and the state in /var/lib/holdfast were kept.'
-    exit 0
-    ;;
-  *) die "usage: sudo ./install.sh [--remove]" ;;
-esac
+if [ "${1:-}" = --remove ]; then
+  [ -e "$home" ] || die "Holdfast is not installed"
+  "$home/lib/setup" before-remove
+  systemctl --quiet disable holdfast.service || true
+  other_files | while read -r file; do rm -f "/$file"; done
+  rm -rf "$home" /usr/share/holdfast /usr/share/doc/holdfast
+  systemctl daemon-reload || true
+  echo 'Removed Holdfast. The configuration in /etc/holdfast and the state in /var/lib/holdfast were kept.'
+  exit 0
+fi
 
 if dpkg-query --search /etc/needrestart/conf.d/holdfast.conf >/dev/null 2>&1; then
   die "the holdfast package was removed but not purged, and purging it later would delete your configuration. Back up /etc/holdfast and /var/lib/holdfast, run apt purge holdfast, restore both directories, and try again"
