@@ -1,5 +1,6 @@
 package dev.holdfast.agent;
 
+import static com.tngtech.archunit.base.DescribedPredicate.describe;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -8,11 +9,16 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.library.dependencies.SlicesRuleDefinition;
 import dev.holdfast.config.loader.EffectiveSettings;
+import dev.holdfast.swarm.api.Mutating;
 import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.host.EnumDefaults;
 import dev.holdfast.vrrp.engine.ffi.Libc;
+import java.io.IOException;
 import java.lang.foreign.Linker;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
 /** Checks that packages depend on each other in one direction, and that each library is used in one place. */
@@ -108,6 +114,35 @@ class ArchitectureTest {
                 .doNotBelongToAnyOf(Libc.class)
                 .should()
                 .callMethod(Linker.class, "nativeLinker")
+                .check(MAIN_CLASSES);
+    }
+
+    @Test
+    void onlyPackagesInAuditGuideCanChangeDockerOrHost() throws IOException {
+        String guide = Files.readString(Path.of("../docs/contributing/design.md"));
+        String[] listed = Pattern.compile("(?m)^\\| `([a-z.]+)` \\| [\\d,]+ \\|")
+                .matcher(guide)
+                .results()
+                .map(row -> "dev.holdfast." + row.group(1) + "..")
+                .toArray(String[]::new);
+        Pattern changes = Pattern.compile(String.join(
+                "|",
+                "com.github.dockerjava.*",
+                "java.lang.(ProcessBuilder.|Runtime.exec).*",
+                "java.nio.file.Files.(write|create|delete|move|copy|set|newOutputStream|newBufferedWriter|newByteChannel).*",
+                "java.(nio.channels.FileChannel.open|io.(FileOutputStream|FileWriter|RandomAccessFile)).*",
+                "dev.holdfast.vrrp.engine.netlink.NetlinkClient.*",
+                // Resetting a signal handler and looking up a user or group do not affect the host.
+                "dev.holdfast.vrrp.engine.ffi.Libc.(?!resetSignal|getpwnam|getgrnam).*"));
+        noClasses()
+                .that()
+                .resideOutsideOfPackages(listed)
+                .should()
+                .accessTargetWhere(describe(
+                        "changes Docker or the host",
+                        access -> access.getTarget().isAnnotatedWith(Mutating.class)
+                                || changes.matcher(access.getTarget().getFullName())
+                                        .matches()))
                 .check(MAIN_CLASSES);
     }
 
