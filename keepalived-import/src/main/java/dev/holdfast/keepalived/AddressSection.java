@@ -20,9 +20,9 @@ import org.jspecify.annotations.Nullable;
 /** The addresses of {@code virtual_ipaddress} or {@code virtual_ipaddress_excluded}, with their options. */
 final class AddressSection {
     private static final Pattern ADDRESS = Pattern.compile("[0-9a-fA-F.:]*[.:][0-9a-fA-F.:]*(/\\d+)?,?");
-    private static final int MAX_LABEL = 15;
+    private static final int MAX_LABEL_LENGTH = 15;
 
-    private static final Set<String> WITH_VALUE =
+    private static final Set<String> OPTIONS_WITH_VALUE =
             Set.of("dev", "brd", "broadcast", "label", "scope", "peer", "preferred_lft", "valid_lft", "track_group");
     private static final Set<String> SCOPES = Set.of("global", "site", "link", "host", "nowhere");
 
@@ -69,7 +69,7 @@ final class AddressSection {
         int capacity = isIpv6() ? 89 : 255;
         if (entries.size() > capacity) {
             List<Entry> rest = entries.subList(capacity, entries.size());
-            diagnostics.warnSurprise(
+            diagnostics.warnQuirk(
                     rest.getFirst().source(),
                     "this address and the following ones are assigned but not advertised, as in keepalived: an"
                             + " advertisement only has room for "
@@ -81,9 +81,9 @@ final class AddressSection {
 
     /** Removes duplicates, and addresses that are already advertised. */
     void removeDuplicates(AddressSection advertised) {
-        Set<String> held =
+        Set<String> seen =
                 advertised.entries.stream().map(Entry::addressAndDevice).collect(Collectors.toCollection(HashSet::new));
-        entries.removeIf(entry -> !held.add(entry.addressAndDevice()));
+        entries.removeIf(entry -> !seen.add(entry.addressAndDevice()));
     }
 
     /** Reads the lines of a block, one address each. */
@@ -91,14 +91,14 @@ final class AddressSection {
         for (Statement line : values.entries(block, label)) {
             Source source = new Source(line.at(), label);
             List<String> words = line.words();
-            Optional<String> fault = whySkipped(line.keyword(), words);
-            if (fault.isPresent()) {
-                diagnostics.warnSurprise(source, line.keyword() + " is ignored, as in keepalived: " + fault.get());
+            Optional<String> skipReason = whySkipped(line.keyword(), words);
+            if (skipReason.isPresent()) {
+                diagnostics.warnQuirk(source, line.keyword() + " is ignored, as in keepalived: " + skipReason.get());
                 continue;
             }
             Map<String, String> options = new LinkedHashMap<>();
-            entries.add(new Entry(withPrefix(line.keyword(), source), options, source));
-            options(line.at(), label, options, words);
+            entries.add(new Entry(normalizePrefix(line.keyword(), source), options, source));
+            readOptions(line.at(), label, options, words);
         }
     }
 
@@ -124,12 +124,12 @@ final class AddressSection {
             return Optional.of("IPv6 has no broadcast address");
         }
         int label = words.indexOf("label") + 1;
-        return label > 0 && label < words.size() && words.get(label).length() > MAX_LABEL
-                ? Optional.of("a label has at most " + MAX_LABEL + " characters")
+        return label > 0 && label < words.size() && words.get(label).length() > MAX_LABEL_LENGTH
+                ? Optional.of("a label has at most " + MAX_LABEL_LENGTH + " characters")
                 : Optional.empty();
     }
 
-    private String withPrefix(String address, Source source) {
+    private String normalizePrefix(String address, Source source) {
         int max = address.indexOf(':') >= 0 ? 128 : 32;
         int slash = address.indexOf('/');
         if (slash < 0) {
@@ -138,64 +138,65 @@ final class AddressSection {
         // keepalived ignores what follows the digits, as in /24;
         String digits = address.substring(slash + 1).replaceFirst("\\D.*", "");
         int prefix = digits.matches("\\d{1,3}") ? Math.min(Integer.parseInt(digits), max) : max;
-        String read = address.substring(0, slash + 1) + prefix;
-        if (!read.equals(address)) {
-            diagnostics.warnSurprise(source, address + " means /" + prefix + ", as in keepalived");
+        String normalized = address.substring(0, slash + 1) + prefix;
+        if (!normalized.equals(address)) {
+            diagnostics.warnQuirk(source, address + " means /" + prefix + ", as in keepalived");
         }
-        return read;
+        return normalized;
     }
 
-    private void options(Position at, String label, Map<String, String> options, List<String> words) {
+    private void readOptions(Position at, String label, Map<String, String> options, List<String> words) {
         for (int i = 0; i < words.size(); i++) {
             String word = words.get(i);
-            if (WITH_VALUE.contains(word) && i + 1 < words.size()) {
+            if (OPTIONS_WITH_VALUE.contains(word) && i + 1 < words.size()) {
                 i++;
-                option(at, label, options, word, values.withoutComma(words.get(i), at, label));
+                readOption(at, label, options, word, values.withoutComma(words.get(i), at, label));
             } else {
-                flag(at, label, options, word);
+                readFlag(at, label, options, word);
             }
         }
     }
 
-    private void option(Position at, String label, Map<String, String> options, String option, String value) {
+    private void readOption(Position at, String label, Map<String, String> options, String option, String value) {
         switch (option) {
             case "dev" -> options.put("device", value);
-            case "label" -> ipv4Option(at, label, options, "label", value);
+            case "label" -> putIpv4Option(at, label, options, "label", value);
             case "brd", "broadcast" -> {
                 if (value.matches("[+-]") && !entries.getLast().address().matches(".*/([12]?\\d|30)")) {
-                    diagnostics.notCarried(
+                    diagnostics.warnNotConverted(
                             at, label, "brd " + value + " needs a prefix of at most /30, as in keepalived");
                 } else {
-                    ipv4Option(at, label, options, "broadcast", value);
+                    putIpv4Option(at, label, options, "broadcast", value);
                 }
             }
             case "scope" -> {
                 if (SCOPES.contains(value) || (value.matches("\\d{1,3}") && Integer.parseInt(value) < 256)) {
-                    ipv4Option(at, label, options, "scope", value);
+                    putIpv4Option(at, label, options, "scope", value);
                 } else {
-                    diagnostics.notCarried(at, label, "scope " + value + " does not exist; the scope is global");
+                    diagnostics.warnNotConverted(at, label, "scope " + value + " does not exist; the scope is global");
                 }
             }
             case "preferred_lft" -> {
                 if (value.equals("0") || value.equals("forever")) {
                     options.put("deprecated", String.valueOf(value.equals("0")));
                 } else {
-                    leftOut(at, label, option + " " + value);
+                    warnUnsupportedOption(at, label, option + " " + value);
                 }
             }
-            default -> leftOut(at, label, option + " " + value);
+            default -> warnUnsupportedOption(at, label, option + " " + value);
         }
     }
 
-    private void ipv4Option(Position at, String label, Map<String, String> options, String key, String value) {
+    private void putIpv4Option(Position at, String label, Map<String, String> options, String key, String value) {
         if (entries.getLast().isIpv6()) {
-            diagnostics.notCarried(at, label, key + " applies only to IPv4 addresses, and keepalived ignores it too");
+            diagnostics.warnNotConverted(
+                    at, label, key + " applies only to IPv4 addresses, and keepalived ignores it too");
         } else {
             options.put(key, value);
         }
     }
 
-    private void flag(Position at, String label, Map<String, String> options, String flag) {
+    private void readFlag(Position at, String label, Map<String, String> options, String flag) {
         switch (flag) {
             // Duplicate address detection is always off, as in keepalived.
             case "-nodad", "nodad" -> {}
@@ -204,20 +205,20 @@ final class AddressSection {
             default -> {
                 if (ADDRESS.matcher(flag).matches()) {
                     // If we advertised it, keepalived would reject our advertisements.
-                    diagnostics.notCarried(
+                    diagnostics.warnNotConverted(
                             at,
                             label,
                             flag + " is ignored, as in keepalived: only the first address on a line is used; put it"
                                     + " on its own line");
                 } else {
-                    leftOut(at, label, flag);
+                    warnUnsupportedOption(at, label, flag);
                 }
             }
         }
     }
 
-    private void leftOut(Position at, String label, String option) {
-        diagnostics.notCarried(at, label, "the option " + option + " is not supported");
+    private void warnUnsupportedOption(Position at, String label, String option) {
+        diagnostics.warnNotConverted(at, label, "the option " + option + " is not supported");
     }
 
     /** Drops {@code dev} where it names the instance's own interface, given in HOCON form. */
@@ -232,32 +233,32 @@ final class AddressSection {
     /** The items of the list in HOCON. */
     List<Item> items() {
         List<Item> items = new ArrayList<>();
-        Map<String, String> held = new HashMap<>();
+        Map<String, String> firstRendering = new HashMap<>();
         for (Entry entry : entries) {
             Map<String, String> options = new LinkedHashMap<>(entry.options());
             options.remove("scope", "global");
             if (!options.containsKey("device") && options.remove("track") != null) {
-                diagnostics.notCarried(
+                diagnostics.warnNotConverted(
                         entry.source(),
                         "no_track without dev is not supported: a VIP that disappears is always restored");
             }
             // A repeated address is advertised again, with the options of its first line.
-            String text = rendered(entry.address(), options);
-            items.add(new Item(held.computeIfAbsent(entry.addressAndDevice(), _ -> text), entry.source()));
+            String text = render(entry.address(), options);
+            items.add(new Item(firstRendering.computeIfAbsent(entry.addressAndDevice(), _ -> text), entry.source()));
         }
         return items;
     }
 
-    private static String rendered(String address, Map<String, String> options) {
+    private static String render(String address, Map<String, String> options) {
         if (options.isEmpty()) {
             return HoconWriter.quote(address);
         }
         return options.entrySet().stream()
-                .map(option -> ", " + option.getKey() + " = " + value(option.getKey(), option.getValue()))
+                .map(option -> ", " + option.getKey() + " = " + renderOption(option.getKey(), option.getValue()))
                 .collect(Collectors.joining("", "{ address = " + HoconWriter.quote(address), " }"));
     }
 
-    private static String value(String key, String text) {
+    private static String renderOption(String key, String text) {
         return switch (key) {
             case "track", "prefix-route", "deprecated" -> text;
             case "scope" -> ValueParser.number(text).equals(text) ? text : HoconWriter.string(text);

@@ -22,7 +22,7 @@ record ConversionResult(
         List<ConfigFault> faults,
         List<ConfigWarning> warnings,
         Map<String, Source> sources) {
-    private static final Map<String, String> KEYWORDS = Map.of(
+    private static final Map<String, String> KEYWORDS_BY_KEY = Map.of(
             "interface", "interface",
             "virtual-router-id", "virtual_router_id",
             "addresses", "virtual_ipaddress",
@@ -41,7 +41,7 @@ record ConversionResult(
     /**
      * Converts; never fails, but says what is wrong in {@link #faults}.
      *
-     * @param file the file's name; includes are relative to its folder
+     * @param file the file's name; includes are relative to its directory
      * @param text its text
      * @param context what else the outcome depends on
      */
@@ -61,9 +61,9 @@ record ConversionResult(
         Source source = sources.get(nearest);
         String last = key.substring(key.lastIndexOf('.') + 1);
         if (source == null) {
-            return KEYWORDS.getOrDefault(last, key);
+            return KEYWORDS_BY_KEY.getOrDefault(last, key);
         }
-        String keyword = nearest.equals(key) ? null : KEYWORDS.get(last);
+        String keyword = nearest.equals(key) ? null : KEYWORDS_BY_KEY.get(last);
         return keyword == null || source.label().endsWith(keyword) ? source.label() : source.label() + ": " + keyword;
     }
 }

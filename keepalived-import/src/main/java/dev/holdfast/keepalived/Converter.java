@@ -59,14 +59,14 @@ final class Converter {
     }
 
     ConversionResult convert(String text) {
-        Preprocessor reader = new Preprocessor(file, context, diagnostics);
-        List<Line> lines = reader.read(text);
-        linesForOtherHosts = reader.linesForOtherHosts();
+        Preprocessor preprocessor = new Preprocessor(file, context, diagnostics);
+        List<Line> lines = preprocessor.read(text);
+        linesForOtherHosts = preprocessor.linesForOtherHosts();
         List<Statement> statements = KeepalivedParser.parse(lines, diagnostics);
         // Global definitions also apply to the blocks above them.
         for (Statement statement : statements) {
             if (statement.keyword().equals("global_defs")) {
-                globals(statement);
+                readGlobals(statement);
             }
         }
         if (scriptUser.isEmpty()) {
@@ -95,8 +95,8 @@ final class Converter {
                                     diagnostics, values, name, statement, vmacPrefix, scriptUser, scripts));
                 case "interface_up_down_delays" -> interfaceDelays.read(statement, diagnostics);
                 case "garp_group" -> garpGroups.add(new GarpGroup(diagnostics, values, statement));
-                case "static_ipaddress", "static_routes", "static_rules" -> leaveOutStatic(statement);
-                default -> leaveOut(statement);
+                case "static_ipaddress", "static_routes", "static_rules" -> skipStaticBlock(statement);
+                default -> skip(statement);
             }
         }
         HoconWriter writer = write();
@@ -105,30 +105,30 @@ final class Converter {
     }
 
     /** keepalived removes these when it stops, so the user must know before switching. */
-    private void leaveOutStatic(Statement block) {
+    private void skipStaticBlock(Statement block) {
         List<String> entries = block.inner().stream().map(Statement::text).toList();
         omissions.put(block.at(), block.keyword());
-        diagnostics.warnSurprise(
+        diagnostics.warnQuirk(
                 new Source(block.at(), block.keyword()),
                 "is ignored, so this host will lose these entries when keepalived stops; move them to the host's"
                         + " network configuration: "
                         + String.join(", ", entries));
     }
 
-    private void leaveOut(Statement statement) {
+    private void skip(Statement statement) {
         String keyword = statement.keyword();
-        diagnostics.notConverted(statement, keyword, Block.TOP);
+        diagnostics.reportUnconverted(statement, keyword, Block.TOP);
         omissions.put(statement.at(), keyword);
         // Also warn about the known keywords inside the block.
         for (Statement inner : statement.inner()) {
             Keywords.blockOf(keyword)
                     .flatMap(block -> Keywords.find(block, inner.keyword()))
-                    .ifPresent(known -> diagnostics.notCarried(
+                    .ifPresent(known -> diagnostics.warnNotConverted(
                             inner.at(), keyword + ": " + known.name(), "is ignored along with its block"));
         }
     }
 
-    private Optional<String> sectionName(Statement statement) {
+    private Optional<String> readSectionName(Statement statement) {
         String keyword = statement.keyword();
         if (statement.block() == null) {
             diagnostics.fault(FaultReason.MISSING, statement.at(), keyword, "", "NAME and a block { ... }");
@@ -136,18 +136,18 @@ final class Converter {
         }
         int names = statement.arguments().size();
         if (names == 0 || (names > 1 && !keyword.equals("vrrp_script"))) {
-            diagnostics.warnSurprise(
+            diagnostics.warnQuirk(
                     new Source(statement.at(), keyword),
-                    "is ignored, as in keepalived: it needs exactly one name" + lostAddressesText(statement));
+                    "is ignored, as in keepalived: it needs exactly one name" + describeLostAddresses(statement));
             return Optional.empty();
         }
         if (names > 1) {
-            diagnostics.notCarried(statement.at(), keyword, "has more than one name; only the first is used");
+            diagnostics.warnNotConverted(statement.at(), keyword, "has more than one name; only the first is used");
         }
         String original = statement.arguments().getFirst().text();
         String name = ValueParser.name(original);
         if (!name.equals(original)) {
-            diagnostics.notCarried(
+            diagnostics.warnNotConverted(
                     statement.at(),
                     keyword,
                     "the name \"" + original + "\" is changed to " + name
@@ -156,7 +156,7 @@ final class Converter {
         return Optional.of(name);
     }
 
-    private void globals(Statement globals) {
+    private void readGlobals(Statement globals) {
         if (globals.block() == null) {
             diagnostics.fault(FaultReason.MISSING, globals.at(), "global_defs", "", "a block { ... }");
             return;
@@ -164,7 +164,7 @@ final class Converter {
         for (Statement statement : globals.block()) {
             String label = "global_defs: " + statement.keyword();
             if (statement.text().matches("router_id|script_user")) {
-                diagnostics.notCarried(statement.at(), label, "has no value and is ignored, as in keepalived");
+                diagnostics.warnNotConverted(statement.at(), label, "has no value and is ignored, as in keepalived");
                 continue;
             }
             if (protocol.read(statement, label)) {
@@ -172,9 +172,11 @@ final class Converter {
             }
             switch (statement.keyword()) {
                 case "vrrp_mcast_group4" ->
-                    group4 = TransportOptions.group(diagnostics, values.string(statement, label), IpFamily.IPV4);
+                    group4 =
+                            TransportOptions.validateGroup(diagnostics, values.string(statement, label), IpFamily.IPV4);
                 case "vrrp_mcast_group6" ->
-                    group6 = TransportOptions.group(diagnostics, values.string(statement, label), IpFamily.IPV6);
+                    group6 =
+                            TransportOptions.validateGroup(diagnostics, values.string(statement, label), IpFamily.IPV6);
                 case "vrrp_version" -> version = values.number(statement, label);
                 case "vrrp_startup_delay" -> startupDelay = values.duration(statement, label);
                 case "vmac_prefix" -> vmacPrefix = values.word(statement, label);
@@ -183,7 +185,7 @@ final class Converter {
                     scriptWriters = Optional.of(new Item("root", new Source(statement.at(), label)));
                 case "router_id" -> {
                     routerId = values.word(statement, label);
-                    diagnostics.notCarried(
+                    diagnostics.warnNotConverted(
                             statement.at(),
                             label,
                             "is only a label in keepalived, and is often the same on all hosts; set holdfast.node to"
@@ -193,7 +195,7 @@ final class Converter {
                     if (readGarpOption(statement, label)) {
                         continue;
                     }
-                    diagnostics.notConverted(statement, label, Block.GLOBAL_DEFS);
+                    diagnostics.reportUnconverted(statement, label, Block.GLOBAL_DEFS);
                     omissions.put(statement.at(), statement.keyword());
                 }
             }
@@ -209,18 +211,18 @@ final class Converter {
 
     /** keepalived skips a second block with the same name. */
     private <S> void addSection(Map<String, S> sections, Statement block, Function<String, S> read) {
-        Optional<String> name = sectionName(block);
+        Optional<String> name = readSectionName(block);
         if (name.filter(sections::containsKey).isEmpty()) {
             name.ifPresent(found -> sections.put(found, read.apply(found)));
             return;
         }
-        diagnostics.warnSurprise(
+        diagnostics.warnQuirk(
                 new Source(block.at(), block.keyword() + " " + name.get()),
-                "is ignored, as in keepalived: an earlier block has this name" + lostAddressesText(block));
+                "is ignored, as in keepalived: an earlier block has this name" + describeLostAddresses(block));
     }
 
     /** The end of a warning: the addresses that the host loses because an instance is ignored. */
-    private static String lostAddressesText(Statement block) {
+    private static String describeLostAddresses(Statement block) {
         String addresses = block.inner().stream()
                 .filter(line -> line.keyword().startsWith("virtual_ipaddress"))
                 .flatMap(line -> line.inner().stream())
@@ -236,7 +238,7 @@ final class Converter {
         instances.forEach((name, instance) -> {
             if (instance.isOwner()) {
                 groups.values().stream()
-                        .filter(group -> group.has(name))
+                        .filter(group -> group.hasMember(name))
                         .forEach(group -> group.clearWeights(name + " has priority 255, which never changes"));
                 instance.ignoreWeights("it has a weight, but priority 255 never changes");
             } else if (groups.values().stream().anyMatch(group -> group.ignoresWeightsOf(name))) {
@@ -248,9 +250,11 @@ final class Converter {
         writer.comment("Converted from a keepalived.conf. Line numbers refer to the original file.");
         if (!linesForOtherHosts.isEmpty()) {
             writer.comment("Converted for the host " + context.configId() + "; skipped lines for other hosts: "
-                    + linesForOtherHosts.stream().map(diagnostics::where).collect(Collectors.joining(", ")));
+                    + linesForOtherHosts.stream()
+                            .map(diagnostics::describePosition)
+                            .collect(Collectors.joining(", ")));
         }
-        diagnostics.commentOmissions(writer, omissions);
+        diagnostics.writeOmissionComments(writer, omissions);
         writer.open("holdfast");
         routerId.ifPresent(label -> {
             writer.comment("keepalived's router_id is only a label. Holdfast uses the hostname, unless you set:");

@@ -35,20 +35,20 @@ final class Diagnostics {
         warnings.add(new ConfigWarning(reason, at, sanitizeIfPresent(label), sanitize(text)));
     }
 
-    void notCarried(Position at, String label, String why) {
-        warn(WarningReason.NOT_CARRIED_OVER, at, label, why);
+    void warnNotConverted(Position at, String label, String why) {
+        warn(WarningReason.NOT_CONVERTED, at, label, why);
     }
 
-    void notCarried(Source source, String why) {
-        notCarried(source.position(), source.label(), why);
+    void warnNotConverted(Source source, String why) {
+        warnNotConverted(source.position(), source.label(), why);
     }
 
     /** Reports a statement that is not converted: as an error if ignoring it would change the failover. */
-    void notConverted(Statement statement, String label, Keywords.Block block) {
+    void reportUnconverted(Statement statement, String label, Keywords.Block block) {
         Optional<Keywords.Keyword> rejected =
                 Keywords.find(block, statement.keyword()).filter(known -> known.outcome() == Keywords.Outcome.REJECTED);
         if (rejected.isEmpty()) {
-            keywordLeftOut(statement.at(), label, block, statement.keyword());
+            warnIgnoredKeyword(statement.at(), label, block, statement.keyword());
         } else if (List.of().equals(statement.block())) {
             // Templates often generate a block even if they have nothing to put in it.
             warn(WarningReason.UNSUPPORTED_KEYWORD, statement.at(), label, "is empty and is ignored");
@@ -63,28 +63,28 @@ final class Diagnostics {
     }
 
     /** Warns about a keyword that is unsupported, misplaced or unknown in the given block. */
-    void keywordLeftOut(Position at, String label, Keywords.Block block, String keyword) {
+    void warnIgnoredKeyword(Position at, String label, Keywords.Block block, String keyword) {
         boolean isUnsupported = Keywords.find(block, keyword)
-                .filter(known -> known.outcome() == Keywords.Outcome.LEFT_OUT)
+                .filter(known -> known.outcome() == Keywords.Outcome.IGNORED)
                 .isPresent();
-        WarningReason reason = isUnsupported ? WarningReason.UNSUPPORTED_KEYWORD : WarningReason.NOT_CARRIED_OVER;
+        WarningReason reason = isUnsupported ? WarningReason.UNSUPPORTED_KEYWORD : WarningReason.NOT_CONVERTED;
         warn(reason, at, label, Keywords.explain(block, keyword));
     }
 
     /** Warns about a line whose effect would surprise its author. */
-    void warnSurprise(Source source, String text) {
-        warn(WarningReason.KEEPALIVED_MEANING, source.position(), source.label(), text);
+    void warnQuirk(Source source, String text) {
+        warn(WarningReason.KEEPALIVED_QUIRK, source.position(), source.label(), text);
     }
 
     /** Warns about a repeated line. */
-    void repeated(Source source) {
+    void warnRepeated(Source source) {
         warn(WarningReason.REPEATED, source.position(), source.label(), "is set twice; this line is used");
     }
 
     /** Sets a key, and warns if an earlier line has set it. */
     void putOnce(Map<String, Item> settings, String key, Item item) {
         if (settings.put(key, item) != null) {
-            repeated(item.source());
+            warnRepeated(item.source());
         }
     }
 
@@ -96,8 +96,8 @@ final class Diagnostics {
     List<ConfigWarning> warnings() {
         Map<String, List<ConfigWarning>> groups = new LinkedHashMap<>();
         for (ConfigWarning warning : warnings) {
-            boolean leftOut = warning.reason() == WarningReason.UNSUPPORTED_KEYWORD;
-            groups.computeIfAbsent(leftOut ? warning.text() : warning.message(), _ -> new ArrayList<>())
+            boolean isUnsupported = warning.reason() == WarningReason.UNSUPPORTED_KEYWORD;
+            groups.computeIfAbsent(isUnsupported ? warning.text() : warning.message(), _ -> new ArrayList<>())
                     .add(warning);
         }
         return groups.values().stream().map(Diagnostics::merge).toList();
@@ -123,13 +123,14 @@ final class Diagnostics {
     }
 
     /** A position for a HOCON comment. It names the file only if that is an included one. */
-    String where(Position at) {
+    String describePosition(Position at) {
         return at.file().equals(file) ? "line " + at.line() : "line " + at.line() + " of " + at.file();
     }
 
     /** Writes a comment for each keyword that was left out. */
-    void commentOmissions(HoconWriter writer, Map<Position, String> omissions) {
-        omissions.forEach((at, keyword) -> writer.comment("Not converted: " + keyword + " (" + where(at) + ")"));
+    void writeOmissionComments(HoconWriter writer, Map<Position, String> omissions) {
+        omissions.forEach(
+                (at, keyword) -> writer.comment("Not converted: " + keyword + " (" + describePosition(at) + ")"));
     }
 
     private static Optional<String> sanitizeIfPresent(String text) {

@@ -24,7 +24,7 @@ final class GarpOptions {
             "arp-interval",
             "na-interval");
 
-    private static final Map<String, String> BY_KEYWORD = Map.of(
+    private static final Map<String, String> KEYS_BY_KEYWORD = Map.of(
             "garp_master_repeat", "repeat",
             "garp_master_delay", "delay",
             "garp_lower_prio_repeat", "lower-priority-repeat",
@@ -35,17 +35,17 @@ final class GarpOptions {
             "gna_interval", "na-interval");
 
     private static final String CAPPED = "is lowered to Holdfast's limit of ";
-    private static final List<String> INTERVALS = List.of("arp-interval", "na-interval");
+    private static final List<String> INTERVAL_KEYS = List.of("arp-interval", "na-interval");
 
     private final Diagnostics diagnostics;
     private final ValueParser values;
     private final Map<String, Item> settings = new TreeMap<>();
     private Optional<Source> minGarp = Optional.empty();
-    private Optional<Extra> extra = Optional.empty();
+    private Optional<ExtraInterval> extraInterval = Optional.empty();
     private Optional<Duration> refresh = Optional.empty();
 
     /** How often addresses on other interfaces are announced again. */
-    private record Extra(Duration every, Source source) {}
+    private record ExtraInterval(Duration interval, Source source) {}
 
     GarpOptions(Diagnostics diagnostics, ValueParser values) {
         this.diagnostics = diagnostics;
@@ -63,23 +63,23 @@ final class GarpOptions {
             case "garp_extra_if", "vmac_garp_intvl" -> readExtraInterval(statement, label);
             case "min_garp" -> readMinGarp(statement, label);
             default -> {
-                String key = BY_KEYWORD.get(name);
+                String key = KEYS_BY_KEYWORD.get(name);
                 if (key == null) {
                     return false;
                 }
-                setting(key, statement, label);
+                readSetting(key, statement, label);
             }
         }
         return true;
     }
 
-    private void setting(String key, Statement statement, String label) {
+    private void readSetting(String key, Statement statement, String label) {
         Source source = new Source(statement.at(), label);
         if (key.endsWith("repeat")) {
             values.number(statement, label)
                     .ifPresent(item -> diagnostics.putOnce(settings, key, atLeastOnce(key, capped(item))));
         } else {
-            Duration max = INTERVALS.contains(key) ? AnnounceSpec.MAX_INTERVAL : AnnounceSpec.MAX_DELAY;
+            Duration max = INTERVAL_KEYS.contains(key) ? AnnounceSpec.MAX_INTERVAL : AnnounceSpec.MAX_DELAY;
             values.seconds(statement, label)
                     .map(time -> capped(time, max, source))
                     .ifPresent(time -> {
@@ -95,7 +95,7 @@ final class GarpOptions {
         if (Integer.parseInt(count.rendered()) <= AnnounceSpec.MAX_REPEAT) {
             return count;
         }
-        diagnostics.notCarried(count.source(), CAPPED + AnnounceSpec.MAX_REPEAT);
+        diagnostics.warnNotConverted(count.source(), CAPPED + AnnounceSpec.MAX_REPEAT);
         return new Item(String.valueOf(AnnounceSpec.MAX_REPEAT), count.source());
     }
 
@@ -103,7 +103,7 @@ final class GarpOptions {
         if (time.compareTo(max) <= 0) {
             return time;
         }
-        diagnostics.notCarried(source, CAPPED + max.toSeconds() + " s");
+        diagnostics.warnNotConverted(source, CAPPED + max.toSeconds() + " s");
         return max;
     }
 
@@ -112,7 +112,7 @@ final class GarpOptions {
         if (!item.rendered().equals("0") || key.startsWith("lower-priority")) {
             return item;
         }
-        diagnostics.notCarried(item.source(), "0 is treated as 1, as in keepalived");
+        diagnostics.warnNotConverted(item.source(), "0 is treated as 1, as in keepalived");
         return new Item("1", item.source());
     }
 
@@ -121,10 +121,10 @@ final class GarpOptions {
         if (values.hasBlock(statement, label)) {
             return;
         }
-        boolean wanted = statement.arguments().isEmpty()
+        boolean enabled = statement.arguments().isEmpty()
                 || List.of("true", "on", "yes")
                         .contains(statement.arguments().getFirst().text());
-        if (wanted) {
+        if (enabled) {
             minGarp = Optional.of(new Source(statement.at(), label));
         }
     }
@@ -136,14 +136,15 @@ final class GarpOptions {
                 .toList();
         Statement seconds = new Statement(statement.at(), statement.keyword(), words, statement.block());
         values.seconds(seconds, label)
-                .filter(every -> !every.isZero())
-                .map(every -> capped(every, AnnounceSpec.MAX_DELAY, new Source(statement.at(), label)))
-                .ifPresent(every -> extra = Optional.of(new Extra(every, new Source(statement.at(), label))));
+                .filter(interval -> !interval.isZero())
+                .map(interval -> capped(interval, AnnounceSpec.MAX_DELAY, new Source(statement.at(), label)))
+                .ifPresent(interval ->
+                        extraInterval = Optional.of(new ExtraInterval(interval, new Source(statement.at(), label))));
     }
 
     /** Copies the intervals of the {@code garp_group} that contains the instance's interface. */
     void joinGroup(GarpOptions group) {
-        for (String key : INTERVALS) {
+        for (String key : INTERVAL_KEYS) {
             Item item = group.settings.get(key);
             if (item != null) {
                 settings.put(key, item);
@@ -171,9 +172,11 @@ final class GarpOptions {
     }
 
     private void expandShorthands() {
-        extra.filter(wanted -> refresh.filter(r -> !r.isZero() && r.compareTo(wanted.every()) <= 0)
+        extraInterval
+                .filter(extra -> refresh.filter(
+                                current -> !current.isZero() && current.compareTo(extra.interval()) <= 0)
                         .isEmpty())
-                .ifPresent(wanted -> settings.put("refresh", ValueParser.time(wanted.every(), wanted.source())));
+                .ifPresent(extra -> settings.put("refresh", ValueParser.time(extra.interval(), extra.source())));
         minGarp.ifPresent(source -> {
             settings.putIfAbsent("repeat", new Item("1", source));
             settings.putIfAbsent("delay", new Item("0s", source));
@@ -197,11 +200,12 @@ final class GarpOptions {
                             interfaces.add(entry.keyword());
                             entry.words().forEach(interfaces::add);
                         }
-                        diagnostics.notCarried(
+                        diagnostics.warnNotConverted(
                                 statement.at(), label, "the intervals apply to each interface separately");
                     }
                     case "garp_interval", "gna_interval" -> intervals.read(statement.keyword(), statement, label);
-                    default -> diagnostics.keywordLeftOut(statement.at(), label, Block.GARP_GROUP, statement.keyword());
+                    default ->
+                        diagnostics.warnIgnoredKeyword(statement.at(), label, Block.GARP_GROUP, statement.keyword());
                 }
             }
         }

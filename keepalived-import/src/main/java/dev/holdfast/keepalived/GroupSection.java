@@ -43,7 +43,7 @@ final class GroupSection extends NamedSection {
             return true;
         }
         switch (statement.keyword()) {
-            case "group" -> members(statement, label);
+            case "group" -> readMembers(statement, label);
             case "sync_group_tracking_weight", "global_tracking" -> usesWeights = true;
             default -> {
                 return false;
@@ -53,7 +53,7 @@ final class GroupSection extends NamedSection {
     }
 
     /** Reads the member names; a line may have several. */
-    private void members(Statement statement, String label) {
+    private void readMembers(Statement statement, String label) {
         for (Statement entry : values.entries(statement, label)) {
             List<Word> words = new ArrayList<>(entry.arguments());
             words.addFirst(new Word(entry.keyword(), false));
@@ -75,7 +75,7 @@ final class GroupSection extends NamedSection {
             String instance = member.rendered().replace("\"", "");
             boolean wasUngrouped = ungrouped.remove(instance);
             if (!wasUngrouped) {
-                diagnostics.warnSurprise(
+                diagnostics.warnQuirk(
                         member.source(),
                         instance + (instances.contains(instance) ? " is already in a group" : " is not an instance")
                                 + " and is ignored, as in keepalived");
@@ -83,18 +83,18 @@ final class GroupSection extends NamedSection {
             return !wasUngrouped;
         });
         if (members.isEmpty()) {
-            diagnostics.warnSurprise(header, "has no members and is ignored, as in keepalived");
+            diagnostics.warnQuirk(header, "has no members and is ignored, as in keepalived");
         }
         return !members.isEmpty();
     }
 
-    boolean has(String instance) {
+    boolean hasMember(String instance) {
         return members.stream().map(Item::rendered).anyMatch(HoconWriter.string(instance)::equals);
     }
 
     /** Whether the instance is a member, and the group has no {@code sync_group_tracking_weight}. */
     boolean ignoresWeightsOf(String instance) {
-        return !usesWeights && has(instance);
+        return !usesWeights && hasMember(instance);
     }
 
     /** {@link TrackBlocks#clearWeights}. */

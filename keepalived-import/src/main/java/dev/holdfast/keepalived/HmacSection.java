@@ -13,7 +13,7 @@ import java.util.Optional;
 
 /** The {@code auth_hmac} of an instance. It may contain a secret, so no value is ever shown. */
 final class HmacSection {
-    private static final String FILE = "file:";
+    private static final String FILE_PREFIX = "file:";
 
     private final Diagnostics diagnostics;
     private final ValueParser values;
@@ -35,19 +35,19 @@ final class HmacSection {
         String label = source.label() + ": " + keyword;
         Source at = new Source(statement.at(), label);
         switch (keyword) {
-            case "key" -> key(statement, at);
+            case "key" -> readKey(statement, at);
             case "active_key" -> set("active-key", values.number(statement, label));
-            case "anti_replay" -> set("anti-replay", choice(statement, at));
-            case "mode" -> set("mode", choice(statement, at));
+            case "anti_replay" -> set("anti-replay", readChoice(statement, at));
+            case "mode" -> set("mode", readChoice(statement, at));
             case "time_window" -> set("time-window", values.duration(statement, label));
             default -> {
                 String shown = Keywords.isKnown(keyword) ? keyword : ConfigFault.HIDDEN;
-                diagnostics.keywordLeftOut(statement.at(), source.label() + ": " + shown, Block.AUTH_HMAC, shown);
+                diagnostics.warnIgnoredKeyword(statement.at(), source.label() + ": " + shown, Block.AUTH_HMAC, shown);
             }
         }
     }
 
-    private Optional<Item> choice(Statement statement, Source at) {
+    private Optional<Item> readChoice(Statement statement, Source at) {
         return values.word(statement, at.label())
                 .map(text -> new Item(HoconWriter.string(text.toLowerCase(Locale.ROOT)), at));
     }
@@ -56,7 +56,7 @@ final class HmacSection {
         item.ifPresent(found -> diagnostics.putOnce(settings, key, found));
     }
 
-    private void key(Statement statement, Source at) {
+    private void readKey(Statement statement, Source at) {
         List<String> words = statement.words();
         if (statement.block() != null || words.size() != 2 || !words.getFirst().matches("\\d{1,3}")) {
             diagnostics.fault(
@@ -64,8 +64,8 @@ final class HmacSection {
             return;
         }
         String value = words.get(1);
-        String rendered = value.startsWith(FILE)
-                ? "{ file = " + HoconWriter.quote(value.substring(FILE.length())) + " }"
+        String rendered = value.startsWith(FILE_PREFIX)
+                ? "{ file = " + HoconWriter.quote(value.substring(FILE_PREFIX.length())) + " }"
                 : "{ secret = " + HoconWriter.quote(value) + " }";
         diagnostics.putOnce(keys, words.getFirst(), new Item(rendered, at));
     }
@@ -75,7 +75,7 @@ final class HmacSection {
         if (settings.containsKey("active-key")) {
             return true;
         }
-        diagnostics.notCarried(
+        diagnostics.warnNotConverted(
                 source, "is ignored without an active_key, as in keepalived, so advertisements are not signed");
         return false;
     }

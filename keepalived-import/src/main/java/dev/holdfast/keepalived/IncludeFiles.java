@@ -34,7 +34,7 @@ final class IncludeFiles {
     private final WorkLimit limit;
     private final BiConsumer<String, String> reader;
     private final Deque<Path> includeStack = new ArrayDeque<>();
-    private int files;
+    private int fileCount;
 
     /**
      * @param file the name of the main file
@@ -56,20 +56,21 @@ final class IncludeFiles {
     /** Follows one {@code include} line of the file {@code name}. */
     void include(String name, Position at, String strictness, String pattern) {
         String keyword = "include" + strictness;
-        Optional<Path> folder = folder(name);
-        if (context.files().isEmpty() || folder.isEmpty()) {
-            diagnostics.notCarried(at, keyword, "is ignored, because this configuration was not read from a file");
+        Optional<Path> directory = directoryOf(name);
+        if (context.files().isEmpty() || directory.isEmpty()) {
+            diagnostics.warnNotConverted(
+                    at, keyword, "is ignored, because this configuration was not read from a file");
             return;
         }
-        for (String alternative : alternatives(pattern, limit)) {
+        for (String alternative : expandBraces(pattern, limit)) {
             List<Path> found;
             try {
-                found = files(folder.get(), alternative, limit);
+                found = findFiles(directory.get(), alternative, limit);
             } catch (InvalidPathException e) {
                 found = List.of();
             }
             if (found.isEmpty()) {
-                nothingFound(at, keyword, strictness, alternative, !alternative.equals(pattern));
+                reportNoMatch(at, keyword, strictness, alternative, !alternative.equals(pattern));
             }
             for (Path path : found) {
                 if (isExecutable(path)) {
@@ -80,7 +81,7 @@ final class IncludeFiles {
                             path
                                     + " is skipped, as in keepalived, because it is executable; use chmod -x to include it");
                 } else {
-                    include(at, keyword, path, context.files().get());
+                    readFile(at, keyword, path, context.files().get());
                 }
             }
         }
@@ -96,15 +97,16 @@ final class IncludeFiles {
     }
 
     /** Reports an include without a match. For {@code include} and {@code includer} it is not an error. */
-    private void nothingFound(Position at, String keyword, String strictness, String pattern, boolean oneOfBraces) {
-        boolean fault = switch (strictness) {
+    private void reportNoMatch(
+            Position at, String keyword, String strictness, String pattern, boolean isBraceAlternative) {
+        boolean isError = switch (strictness) {
             case "a" -> true;
-            case "m" -> !isPattern(pattern) && !oneOfBraces;
-            case "w" -> !oneOfBraces;
-            case "b" -> oneOfBraces;
+            case "m" -> !isPattern(pattern) && !isBraceAlternative;
+            case "w" -> !isBraceAlternative;
+            case "b" -> isBraceAlternative;
             default -> false;
         };
-        if (fault) {
+        if (isError) {
             diagnostics.fault(FaultReason.UNREADABLE, at, keyword, pattern, "files that exist");
         } else if (!isPattern(pattern) || pattern.startsWith("\"")) {
             diagnostics.warn(
@@ -116,12 +118,12 @@ final class IncludeFiles {
         }
     }
 
-    private void include(Position at, String keyword, Path path, ImportContext.FileText texts) {
-        Path real = path.toAbsolutePath().normalize();
+    private void readFile(Position at, String keyword, Path path, ImportContext.FileText fileReader) {
+        Path absolute = path.toAbsolutePath().normalize();
         if (includeStack.isEmpty()) {
             includeStack.push(Path.of(file).toAbsolutePath().normalize());
         }
-        if (includeStack.contains(real)) {
+        if (includeStack.contains(absolute)) {
             diagnostics.fault(
                     FaultReason.MALFORMED,
                     at,
@@ -130,7 +132,7 @@ final class IncludeFiles {
                     "a file that does not include itself, directly or indirectly");
             return;
         }
-        if (includeStack.size() > MAX_DEPTH || ++files > MAX_FILES) {
+        if (includeStack.size() > MAX_DEPTH || ++fileCount > MAX_FILES) {
             diagnostics.fault(
                     FaultReason.OUT_OF_RANGE,
                     at,
@@ -139,9 +141,9 @@ final class IncludeFiles {
                     "at most " + MAX_DEPTH + " nested files and " + MAX_FILES + " in total");
             return;
         }
-        includeStack.push(real);
+        includeStack.push(absolute);
         try {
-            reader.accept(path.toString(), texts.read(path));
+            reader.accept(path.toString(), fileReader.read(path));
         } catch (ConfigException e) {
             diagnostics.faults().addAll(e.faults());
         } finally {
@@ -149,7 +151,7 @@ final class IncludeFiles {
         }
     }
 
-    static Optional<Path> folder(String name) {
+    static Optional<Path> directoryOf(String name) {
         try {
             return Optional.of(Path.of(name).resolveSibling(""));
         } catch (InvalidPathException e) {
@@ -162,11 +164,11 @@ final class IncludeFiles {
     }
 
     /** The alternatives of a pattern's braces, in their order; stops when the limit is reached. */
-    private static List<String> alternatives(String pattern, WorkLimit limit) {
+    private static List<String> expandBraces(String pattern, WorkLimit limit) {
         List<String> complete = new ArrayList<>();
-        Deque<String> open = new ArrayDeque<>(List.of(pattern));
-        while (!open.isEmpty()) {
-            String text = open.pop();
+        Deque<String> pending = new ArrayDeque<>(List.of(pattern));
+        while (!pending.isEmpty()) {
+            String text = pending.pop();
             int close = text.indexOf('}');
             int begin = close < 0 ? -1 : text.lastIndexOf('{', close);
             if (begin < 0) {
@@ -179,15 +181,15 @@ final class IncludeFiles {
                 if (!limit.spend(text.length())) {
                     return List.of();
                 }
-                open.push(text.substring(0, begin) + part + text.substring(close + 1));
+                pending.push(text.substring(0, begin) + part + text.substring(close + 1));
             }
         }
         return complete.stream().distinct().toList();
     }
 
     /** The regular files that match, by name; a pattern without braces. Stops when the limit is reached. */
-    private static List<Path> files(Path folder, String pattern, WorkLimit limit) {
-        List<Path> found = List.of(pattern.startsWith("/") ? Path.of("/") : folder);
+    private static List<Path> findFiles(Path directory, String pattern, WorkLimit limit) {
+        List<Path> found = List.of(pattern.startsWith("/") ? Path.of("/") : directory);
         for (String segment : pattern.split("/", -1)) {
             if (segment.isEmpty()) {
                 continue;
@@ -198,7 +200,7 @@ final class IncludeFiles {
                     return List.of();
                 }
                 if (isPattern(segment)) {
-                    next.addAll(matching(path, segment, limit));
+                    next.addAll(listMatches(path, segment, limit));
                 } else if (Files.exists(path.resolve(segment))) {
                     next.add(path.resolve(segment));
                 }
@@ -208,11 +210,11 @@ final class IncludeFiles {
         return found.stream().filter(Files::isRegularFile).toList();
     }
 
-    private static List<Path> matching(Path folder, String segment, WorkLimit limit) {
+    private static List<Path> listMatches(Path directory, String segment, WorkLimit limit) {
         List<Path> found = new ArrayList<>();
         // An empty path stands for the working directory.
-        Path listed = folder.toString().isEmpty() ? Path.of(".") : folder;
-        // Open only folders: opening a FIFO can block forever.
+        Path listed = directory.toString().isEmpty() ? Path.of(".") : directory;
+        // Open only directories: opening a FIFO can block forever.
         if (!Files.isDirectory(listed)) {
             return List.of();
         }
@@ -226,11 +228,11 @@ final class IncludeFiles {
                 Path name = entry.getFileName();
                 boolean hidden = name.toString().startsWith(".") && !segment.startsWith(".");
                 if (!hidden && matcher.matches(name)) {
-                    found.add(folder.resolve(name));
+                    found.add(directory.resolve(name));
                 }
             }
         } catch (IOException | DirectoryIteratorException | PatternSyntaxException e) {
-            // As in a shell, an unreadable folder or an invalid pattern matches nothing.
+            // As in a shell, an unreadable directory or an invalid pattern matches nothing.
             return List.of();
         }
         found.sort(null);

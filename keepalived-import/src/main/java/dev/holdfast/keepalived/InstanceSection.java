@@ -86,27 +86,27 @@ final class InstanceSection extends NamedSection {
             case "interface" -> set("interface", values.interfaceName(statement, label));
             case "virtual_router_id" -> set("virtual-router-id", values.number(statement, label));
             case "priority" -> set("priority", values.number(statement, label));
-            case "version" -> values.number(statement, label).ifPresent(this::version);
-            case "state" -> values.verbatim(statement, label).ifPresent(state -> state(state, source));
+            case "version" -> values.number(statement, label).ifPresent(this::setVersion);
+            case "state" -> values.verbatim(statement, label).ifPresent(state -> readState(state, source));
             case "advert_int" ->
                 values.seconds(statement, label).ifPresent(interval -> {
-                    repeated(advertisementInterval != null, source);
+                    warnIfRepeated(advertisementInterval != null, source);
                     advertisementInterval = interval;
                     advertisementSource = source;
                 });
-            case "nopreempt" -> set("preempt", flag(statement, label, "false", source));
-            case "preempt" -> set("preempt", flag(statement, label, "true", source));
+            case "nopreempt" -> set("preempt", readFlag(statement, label, "false", source));
+            case "preempt" -> set("preempt", readFlag(statement, label, "true", source));
             case "preempt_delay" -> set("preempt-delay", values.duration(statement, label));
             case "virtual_ipaddress" -> addresses.read(statement, label);
             case "virtual_ipaddress_excluded" -> excluded.read(statement, label);
-            case "promote_secondaries" -> set("promote-secondaries", flag(statement, label, "true", source));
-            case "dont_track_primary" -> set("track-interface", flag(statement, label, "false", source));
+            case "promote_secondaries" -> set("promote-secondaries", readFlag(statement, label, "true", source));
+            case "dont_track_primary" -> set("track-interface", readFlag(statement, label, "false", source));
             case "notify_master_rx_lower_pri" -> hooks.readRivalGone(statement, label);
-            case "authentication" -> authentication(statement, label, source);
-            case "use_vmac" -> virtualMac.use(statement, source);
-            case "vmac_xmit_base" -> virtualMac.transmitFromBase(source);
+            case "authentication" -> readAuthentication(statement, label, source);
+            case "use_vmac" -> virtualMac.readUseVmac(statement, source);
+            case "vmac_xmit_base" -> virtualMac.readXmitBase(source);
             case "auth_hmac" -> {
-                repeated(hmac != null, source);
+                warnIfRepeated(hmac != null, source);
                 values.block(statement, label);
                 hmac = new HmacSection(diagnostics, values, statement, source);
             }
@@ -118,21 +118,21 @@ final class InstanceSection extends NamedSection {
     }
 
     /** keepalived keeps the first valid version, and checks it against the addresses above this line. */
-    private void version(Item version) {
+    private void setVersion(Item version) {
         Item before = settings.get("version");
         String ignored = version.rendered() + " is ignored, as in keepalived: ";
         if (addresses.isIpv6() && version.rendered().equals("2")) {
-            diagnostics.warnSurprise(version.source(), ignored + "IPv6 requires version 3");
+            diagnostics.warnQuirk(version.source(), ignored + "IPv6 requires version 3");
         } else if (before != null && !before.rendered().equals(version.rendered())) {
-            diagnostics.warnSurprise(version.source(), ignored + before.rendered() + " is set above");
+            diagnostics.warnQuirk(version.source(), ignored + before.rendered() + " is set above");
         } else {
             settings.put("version", version);
         }
     }
 
-    private void state(String state, Source source) {
+    private void readState(String state, Source source) {
         if (!state.equals("MASTER") && !state.equals("BACKUP")) {
-            diagnostics.warnSurprise(
+            diagnostics.warnQuirk(
                     source, state + " means BACKUP, as in keepalived, which accepts only MASTER and BACKUP");
         }
         // Once it is MASTER, keepalived ignores a BACKUP below.
@@ -147,7 +147,7 @@ final class InstanceSection extends NamedSection {
     }
 
     /** Its addresses, as text for warnings. */
-    private String addressesText() {
+    private String describeAddresses() {
         List<String> all =
                 Stream.concat(addresses.addresses(), excluded.addresses()).toList();
         return switch (all.size()) {
@@ -157,42 +157,42 @@ final class InstanceSection extends NamedSection {
         };
     }
 
-    private Optional<Item> flag(Statement statement, String label, String value, Source source) {
+    private Optional<Item> readFlag(Statement statement, String label, String value, Source source) {
         if (values.hasBlock(statement, label)) {
             return Optional.empty();
         }
         if (!statement.arguments().isEmpty()) {
-            diagnostics.notCarried(statement.at(), label, "takes no value; the rest of the line is ignored");
+            diagnostics.warnNotConverted(statement.at(), label, "takes no value; the rest of the line is ignored");
         }
         return Optional.of(new Item(value, source));
     }
 
-    private void repeated(boolean before, Source source) {
-        if (before) {
-            diagnostics.repeated(source);
+    private void warnIfRepeated(boolean alreadySet, Source source) {
+        if (alreadySet) {
+            diagnostics.warnRepeated(source);
         }
     }
 
-    private void authentication(Statement statement, String label, Source source) {
-        repeated(authentication != null, source);
+    private void readAuthentication(Statement statement, String label, Source source) {
+        warnIfRepeated(authentication != null, source);
         authentication = source;
         for (Statement entry : values.block(statement, label)) {
             String entryLabel = label + ": " + entry.keyword();
             switch (entry.keyword()) {
                 case "auth_type" -> {
-                    repeated(authType.isPresent(), new Source(entry.at(), entryLabel));
+                    warnIfRepeated(authType.isPresent(), new Source(entry.at(), entryLabel));
                     authType = values.verbatim(entry, entryLabel);
                 }
                 case "auth_pass" ->
                     values.verbatim(entry, entryLabel).ifPresent(text -> {
                         Source at = new Source(entry.at(), entryLabel);
-                        repeated(password != null, at);
+                        warnIfRepeated(password != null, at);
                         password = new Item(HoconWriter.quote(text), at);
                     });
                 default -> {
                     // Here a word in the wrong place may well be the password.
                     String shown = Keywords.isKnown(entry.keyword()) ? entry.keyword() : ConfigFault.HIDDEN;
-                    leaveOut(entry.at(), label + ": " + shown, Block.AUTHENTICATION, shown);
+                    skip(entry.at(), label + ": " + shown, Block.AUTHENTICATION, shown);
                 }
             }
         }
@@ -221,7 +221,7 @@ final class InstanceSection extends NamedSection {
     void write(HoconWriter writer, Globals globals) {
         ProtocolOptions globalProtocol = globals.protocol();
         boolean ipv6 = addresses.isIpv6();
-        Item ownVersion = ipv6 ? versionOverIpv6(protocol.isStrict(globalProtocol)) : settings.get("version");
+        Item ownVersion = ipv6 ? resolveIpv6Version(protocol.isStrict(globalProtocol)) : settings.get("version");
         boolean isV3 = ownVersion == null
                 ? ipv6 || globals.version().equals("3")
                 : ownVersion.rendered().equals("3");
@@ -236,8 +236,8 @@ final class InstanceSection extends NamedSection {
             applyStrictMode(globalProtocol);
         }
         ignoreNopreemptOfMaster();
-        boolean authenticated = !strict && authenticated(isV3);
-        if (authenticated) {
+        boolean hasPassword = !strict && usesPassword(isV3);
+        if (hasPassword) {
             protocol.globalStrictOff(globalProtocol)
                     .ifPresent(item -> diagnostics.fault(
                             FaultReason.CONFLICT,
@@ -246,20 +246,20 @@ final class InstanceSection extends NamedSection {
                             "off",
                             "a file without this line, because keepalived 2.2.8 and earlier read it as on and ignore"
                                     + " the password of "
-                                    + header.label() + ", so two hosts would own " + addressesText()));
+                                    + header.label() + ", so two hosts would own " + describeAddresses()));
         }
 
         open(writer);
         writer.putAll(KEYS, settings);
-        Item own = settings.get("interface");
-        String device = own == null ? null : own.rendered();
+        Item interfaceName = settings.get("interface");
+        String device = interfaceName == null ? null : interfaceName.rendered();
         addresses.dropOwnDevice(device);
         excluded.dropOwnDevice(device);
         excluded.removeDuplicates(addresses);
         addresses.overflowInto(excluded);
         writer.putList("addresses", addresses.items());
         if (addresses.isEmpty() && excluded.isEmpty()) {
-            diagnostics.warnSurprise(header, "has no VIP, as in keepalived; only its hooks can move an address");
+            diagnostics.warnQuirk(header, "has no VIP, as in keepalived; only its hooks can move an address");
         }
         writer.putListIfAny("excluded-addresses", excluded.items());
         protocol.write(writer, globalProtocol);
@@ -270,25 +270,26 @@ final class InstanceSection extends NamedSection {
                 Stream.concat(addresses.addresses(), excluded.addresses()).toList(),
                 hmac != null || protocol.acceptsPeersOnly(globalProtocol),
                 ipv6 ? globals.group6() : globals.group4());
-        Item router = settings.get("virtual-router-id");
-        virtualMac.write(writer, router == null ? "" : router.rendered(), ipv6);
+        Item virtualRouterId = settings.get("virtual-router-id");
+        virtualMac.write(writer, virtualRouterId == null ? "" : virtualRouterId.rendered(), ipv6);
         if (hmac != null) {
             hmac.write(writer);
-        } else if (authenticated && authentication != null) {
+        } else if (hasPassword && authentication != null) {
             writer.open("authentication", authentication);
             writer.put("type", new Item("pass", authentication));
             writer.putIfSet("password", password);
             writer.close();
         }
-        if (own != null) {
-            globals.garpGroups().forEach(group -> group.applyTo(own.rendered().replace("\"", ""), garp));
+        if (interfaceName != null) {
+            globals.garpGroups()
+                    .forEach(group -> group.applyTo(interfaceName.rendered().replace("\"", ""), garp));
         }
         garp.write(writer, globals.garp());
         if (device != null) {
             tracks.removeOwnInterface(device);
         }
-        tracks.followSwarm(header);
-        tracks.write(writer, addressesText());
+        tracks.trackSwarm(header);
+        tracks.write(writer, describeAddresses());
         hooks.write(writer);
         writer.close();
     }
@@ -302,7 +303,7 @@ final class InstanceSection extends NamedSection {
                     header.label() + ": interface",
                     "",
                     "the interface on which the peers' advertisements arrive. Holdfast listens on a single interface,"
-                            + " and if it guessed the wrong one, two hosts would own " + addressesText());
+                            + " and if it guessed the wrong one, two hosts would own " + describeAddresses());
         }
         if (isV3 && addresses.isEmpty()) {
             diagnostics.fault(
@@ -315,14 +316,14 @@ final class InstanceSection extends NamedSection {
         }
     }
 
-    private @Nullable Item versionOverIpv6(boolean strict) {
+    private @Nullable Item resolveIpv6Version(boolean strict) {
         Item version = settings.get("version");
         if (version == null || !version.rendered().equals("2")) {
             return version;
         }
         settings.remove("version");
         if (strict) {
-            diagnostics.warnSurprise(
+            diagnostics.warnQuirk(
                     version.source(),
                     "2 is treated as 3, as in keepalived: strict mode does not allow version 2 over IPv6");
         } else {
@@ -331,7 +332,7 @@ final class InstanceSection extends NamedSection {
                     version.source().position(),
                     version.source().label(),
                     "2",
-                    "3. Only keepalived supports version 2 over IPv6, so two hosts would own " + addressesText()
+                    "3. Only keepalived supports version 2 over IPv6, so two hosts would own " + describeAddresses()
                             + "; change it on all hosts first");
         }
         return null;
@@ -341,10 +342,10 @@ final class InstanceSection extends NamedSection {
         Item state = settings.get("initial-state");
         if (state != null && isMaster() && !settings.containsKey("priority")) {
             settings.put("priority", new Item("255", state.source()));
-            diagnostics.warnSurprise(
+            diagnostics.warnQuirk(
                     state.source(),
-                    "MASTER without a priority means priority 255, as in keepalived: this host takes " + addressesText()
-                            + " from any other host, and weighted checks have no effect");
+                    "MASTER without a priority means priority 255, as in keepalived: this host takes "
+                            + describeAddresses() + " from any other host, and weighted checks have no effect");
         }
     }
 
@@ -352,9 +353,9 @@ final class InstanceSection extends NamedSection {
         Item preempt = settings.get("preempt");
         if (isMaster() && preempt != null && preempt.rendered().equals("false")) {
             settings.remove("preempt");
-            diagnostics.warnSurprise(
+            diagnostics.warnQuirk(
                     preempt.source(),
-                    "has no effect with state MASTER, as in keepalived: this host takes " + addressesText()
+                    "has no effect with state MASTER, as in keepalived: this host takes " + describeAddresses()
                             + " back when it returns; to prevent that, set state BACKUP on all hosts");
         }
     }
@@ -388,12 +389,12 @@ final class InstanceSection extends NamedSection {
     private void applyStrictMode(ProtocolOptions globalProtocol) {
         protocol.applyStrictMode(globalProtocol, header);
         if (authentication != null && hmac == null) {
-            diagnostics.notCarried(
+            diagnostics.warnNotConverted(
                     authentication, "strict mode does not allow authentication, and keepalived ignores it too");
         }
         Item delay = settings.remove("preempt-delay");
         if (delay != null) {
-            diagnostics.notCarried(
+            diagnostics.warnNotConverted(
                     delay.source(), "strict mode does not allow a preemption delay, and keepalived resets it too");
         }
         Item state = settings.get("initial-state");
@@ -401,22 +402,22 @@ final class InstanceSection extends NamedSection {
         if (state != null
                 && isMaster()
                 && (priority == null || !priority.rendered().equals("255"))) {
-            diagnostics.notCarried(
+            diagnostics.warnNotConverted(
                     state.source(), "in strict mode only the owner (priority 255) starts as MASTER, as in keepalived");
             settings.put("initial-state", new Item("backup", state.source()));
         }
     }
 
-    private boolean authenticated(boolean isV3) {
+    private boolean usesPassword(boolean isV3) {
         if (authentication == null) {
             return false;
         }
         if (hmac != null) {
-            diagnostics.notCarried(authentication, "is overridden by auth_hmac, as in keepalived");
+            diagnostics.warnNotConverted(authentication, "is overridden by auth_hmac, as in keepalived");
             return false;
         }
         if (isV3) {
-            diagnostics.notCarried(authentication, "VRRPv3 has no authentication, and keepalived ignores it too");
+            diagnostics.warnNotConverted(authentication, "VRRPv3 has no authentication, and keepalived ignores it too");
             return false;
         }
         String type = authType.orElse("none");
@@ -428,11 +429,11 @@ final class InstanceSection extends NamedSection {
                     type,
                     "PASS. Holdfast does not support AH: keepalived would reject its advertisements, and two hosts"
                             + " would own "
-                            + addressesText() + "; change it on all hosts first");
+                            + describeAddresses() + "; change it on all hosts first");
             return false;
         }
         if (!type.equals("PASS") || password == null) {
-            diagnostics.warnSurprise(
+            diagnostics.warnQuirk(
                     authentication,
                     "advertisements are not authenticated, as in keepalived, because that requires both auth_type"
                             + " PASS and auth_pass");

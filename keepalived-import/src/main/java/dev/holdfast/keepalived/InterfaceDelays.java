@@ -21,7 +21,7 @@ final class InterfaceDelays {
             Source source = new Source(line.at(), block.keyword() + ": " + line.keyword());
             List<String> times = line.words().stream().limit(2).toList();
             if (times.isEmpty() || !times.stream().allMatch(InterfaceDelays::isDelay)) {
-                diagnostics.warnSurprise(source, "is ignored: it needs one or two delays of 0..255 seconds");
+                diagnostics.warnQuirk(source, "is ignored: it needs one or two delays of 0..255 seconds");
             } else {
                 byName.put(line.keyword(), new Delays(time(times.getFirst(), source), time(times.getLast(), source)));
             }

@@ -73,7 +73,7 @@ public final class KeepalivedImporter {
 
     private static ConfigWarning keptScriptWarning(Path file, String reason) {
         return ConfigWarning.of(
-                WarningReason.KEEPALIVED_MEANING,
+                WarningReason.KEEPALIVED_QUIRK,
                 Position.of(file.toString()),
                 "vrrp_script",
                 reason.replaceAll("\\p{Cc}", "?")
@@ -172,7 +172,7 @@ public final class KeepalivedImporter {
         // Warnings that can affect addresses come first, and those about unsupported features last.
         warnings.sort(
                 Comparator.comparing((ConfigWarning warning) -> warning.reason() == WarningReason.UNSUPPORTED_KEYWORD)
-                        .thenComparing(warning -> warning.reason() != WarningReason.KEEPALIVED_MEANING)
+                        .thenComparing(warning -> warning.reason() != WarningReason.KEEPALIVED_QUIRK)
                         .thenComparing(ConfigWarning::position));
         return warnings;
     }

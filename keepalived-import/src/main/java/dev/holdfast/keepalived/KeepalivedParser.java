@@ -18,14 +18,14 @@ import org.jspecify.annotations.Nullable;
 final class KeepalivedParser {
     private static final int MAX_DEPTH = 32;
     private static final String NO_KEYWORD = "";
-    private static final char NONE = '\0';
+    private static final char NO_QUOTE = '\0';
 
     private static final String ESCAPE_LETTERS = "abEfnrtv";
     private static final String ESCAPE_MEANINGS = "\u0007\b\u001b\f\n\r\t\u000b";
 
     private final Diagnostics diagnostics;
     private final Node root = new Node(new Position("", 0), NO_KEYWORD, List.of());
-    private final Deque<Node> open = new ArrayDeque<>();
+    private final Deque<Node> openNodes = new ArrayDeque<>();
 
     /** A statement that may still get a block. */
     private static final class Node {
@@ -70,22 +70,22 @@ final class KeepalivedParser {
     }
 
     private void read(List<Line> lines) {
-        open.push(root);
+        openNodes.push(root);
         for (Line line : lines) {
-            line(line.at(), line.text());
-            if (open.size() > MAX_DEPTH) {
+            parseLine(line.at(), line.text());
+            if (openNodes.size() > MAX_DEPTH) {
                 fault(line.at(), "at most " + MAX_DEPTH + " levels of nested blocks");
                 return;
             }
         }
-        open.descendingIterator().forEachRemaining(node -> {
+        openNodes.descendingIterator().forEachRemaining(node -> {
             if (node != root) {
                 warn(node.at, node.keyword, "has no closing }, so it extends to the end of the file, as in keepalived");
             }
         });
     }
 
-    private void line(Position at, String line) {
+    private void parseLine(Position at, String line) {
         if (!line.stripLeading().startsWith("{")) {
             openWithoutBrace();
         }
@@ -93,26 +93,26 @@ final class KeepalivedParser {
         StringBuilder word = new StringBuilder();
         boolean inWord = false;
         boolean quoted = false;
-        char quote = NONE;
+        char quote = NO_QUOTE;
         for (int i = 0; i < line.length(); i++) {
             char c = line.charAt(i);
             // Scripts are quoted as in a shell, with escapes; all other values use only double quotes.
-            boolean script =
+            boolean inCommand =
                     !words.isEmpty() && Keywords.takesCommand(words.getFirst().text());
-            if (c == '\\' && i + 1 < line.length() && script) {
+            if (c == '\\' && i + 1 < line.length() && inCommand) {
                 inWord = true;
-                i = escape(line, i, word) - 1;
-            } else if (quote != NONE && c != quote) {
+                i = decodeEscape(line, i, word) - 1;
+            } else if (quote != NO_QUOTE && c != quote) {
                 word.append(c);
-            } else if (quote != NONE) {
-                quote = NONE;
-                if (!script) {
+            } else if (quote != NO_QUOTE) {
+                quote = NO_QUOTE;
+                if (!inCommand) {
                     addWord(words, word, true, true);
                     inWord = false;
                     quoted = false;
                 }
-            } else if (c == '"' || (script && c == '\'')) {
-                if (!script) {
+            } else if (c == '"' || (inCommand && c == '\'')) {
+                if (!inCommand) {
                     // A password such as ab"cd" is two words, of which the first counts.
                     addWord(words, word, inWord, quoted);
                 }
@@ -126,7 +126,7 @@ final class KeepalivedParser {
                 if (c == '{') {
                     openBlock(at, words);
                 } else if (c == '}') {
-                    statement(at, words);
+                    addStatement(at, words);
                     openWithoutBrace();
                     closeBlock(at);
                 }
@@ -135,21 +135,21 @@ final class KeepalivedParser {
                 word.append(c);
             }
         }
-        if (quote == NONE) {
+        if (quote == NO_QUOTE) {
             addWord(words, word, inWord, quoted);
         } else {
             String keyword = words.stream().map(Word::text).findFirst().orElse("");
-            boolean command = Keywords.takesCommand(keyword);
+            boolean isCommand = Keywords.takesCommand(keyword);
             warn(
                     at,
                     Keywords.isKnown(keyword) ? keyword : "",
-                    (command ? "is ignored" : "the text after the last quote is ignored")
+                    (isCommand ? "is ignored" : "the text after the last quote is ignored")
                             + ", as in keepalived: the quote is not closed");
-            if (command) {
+            if (isCommand) {
                 return;
             }
         }
-        statement(at, words);
+        addStatement(at, words);
     }
 
     /** The braces of an undefined {@code ${NAME}} are part of the word. */
@@ -164,7 +164,7 @@ final class KeepalivedParser {
         }
     }
 
-    private void statement(Position at, List<Word> words) {
+    private void addStatement(Position at, List<Word> words) {
         if (!words.isEmpty()) {
             add(at, words);
         }
@@ -172,7 +172,7 @@ final class KeepalivedParser {
 
     private Node add(Position at, List<Word> words) {
         Node node = new Node(at, words.getFirst().text(), List.copyOf(words.subList(1, words.size())));
-        Node outer = open.getFirst();
+        Node outer = openNodes.getFirst();
         if (outer != root && node.keyword.equals("vrrp_instance")) {
             // keepalived would merge the two instances or lose both.
             fault(
@@ -180,22 +180,22 @@ final class KeepalivedParser {
                     "a } for every {; the block that begins here is not closed before the vrrp_instance on line "
                             + at.line());
         }
-        current().add(node);
+        currentBlock().add(node);
         words.clear();
         return node;
     }
 
     /** Opens the block of a keyword whose opening brace is missing. */
     private void openWithoutBrace() {
-        List<Node> siblings = current();
+        List<Node> siblings = currentBlock();
         if (siblings.isEmpty() || siblings.getLast().block != null) {
             return;
         }
         Node last = siblings.getLast();
-        if (Keywords.opensBlock(open.getFirst().keyword, last.keyword)) {
+        if (Keywords.opensBlock(openNodes.getFirst().keyword, last.keyword)) {
             warn(last.at, last.keyword, "has no {, and what follows is read as if it had one, as in keepalived");
             last.openBlock();
-            open.push(last);
+            openNodes.push(last);
         }
     }
 
@@ -204,14 +204,14 @@ final class KeepalivedParser {
         if (!words.isEmpty()) {
             owner = add(at, words);
         } else {
-            List<Node> siblings = current();
+            List<Node> siblings = currentBlock();
             if (siblings.isEmpty() || siblings.getLast().block != null) {
                 warn(at, "{", "does not follow a keyword and is ignored, as in keepalived");
                 return;
             }
             owner = siblings.getLast();
         }
-        Node outer = open.getFirst();
+        Node outer = openNodes.getFirst();
         if (Keywords.blockOf(outer.keyword)
                 .filter(block -> Keywords.find(block, owner.keyword).isEmpty())
                 .isPresent()) {
@@ -230,23 +230,23 @@ final class KeepalivedParser {
             return;
         }
         owner.openBlock();
-        open.push(owner);
+        openNodes.push(owner);
     }
 
     private void closeBlock(Position at) {
-        if (open.peek() == root) {
+        if (openNodes.peek() == root) {
             warn(at, "}", "has no matching { and is ignored, as in keepalived");
         } else {
-            open.pop();
+            openNodes.pop();
         }
     }
 
-    private List<Node> current() {
-        return open.getFirst().openBlock();
+    private List<Node> currentBlock() {
+        return openNodes.getFirst().openBlock();
     }
 
     private void warn(Position at, String label, String text) {
-        diagnostics.warnSurprise(new Source(at, label), text);
+        diagnostics.warnQuirk(new Source(at, label), text);
     }
 
     // The line itself is never shown: it may hold a password.
@@ -262,11 +262,11 @@ final class KeepalivedParser {
      * @param into receives the decoded character
      * @return the index after the escape
      */
-    private static int escape(String text, int backslash, StringBuilder into) {
+    private static int decodeEscape(String text, int backslash, StringBuilder into) {
         int at = backslash + 1;
         char c = text.charAt(at);
-        int hex = digits(text, at + 1, 2, 16);
-        int octal = digits(text, at, 3, 8);
+        int hex = endOfDigits(text, at + 1, 2, 16);
+        int octal = endOfDigits(text, at, 3, 8);
         if (c == 'x' && hex > at + 1) {
             into.append((char) Integer.parseInt(text, at + 1, hex, 16));
             return hex;
@@ -284,7 +284,7 @@ final class KeepalivedParser {
         return at + 1;
     }
 
-    private static int digits(String text, int from, int maxDigits, int radix) {
+    private static int endOfDigits(String text, int from, int maxDigits, int radix) {
         int end = from;
         while (end < text.length()
                 && end < from + maxDigits

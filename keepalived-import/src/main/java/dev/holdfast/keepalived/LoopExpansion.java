@@ -28,14 +28,14 @@ final class LoopExpansion {
     static List<List<String>> iterations(String head) {
         Matcher sequence = SEQUENCE.matcher(head);
         if (sequence.matches()) {
-            return sequence(
+            return expandSequence(
                     sequence.group(2), sequence.group(3), !sequence.group(1).isEmpty());
         }
         Matcher list = LIST.matcher(head);
-        return list.matches() ? list(list.group(1)) : List.of();
+        return list.matches() ? expandList(list.group(1)) : List.of();
     }
 
-    private static List<List<String>> sequence(String name, String range, boolean hexadecimal) {
+    private static List<List<String>> expandSequence(String name, String range, boolean hexadecimal) {
         long[] numbers;
         try {
             numbers = Stream.of(range.substring(1).split(","))
@@ -61,7 +61,7 @@ final class LoopExpansion {
                 .toList();
     }
 
-    private static List<List<String>> list(String text) {
+    private static List<List<String>> expandList(String text) {
         List<List<String>> groups = GROUP.matcher(text)
                 .results()
                 .filter(group -> group.group(1) != null || !group.group(2).isBlank())
@@ -72,9 +72,9 @@ final class LoopExpansion {
             return List.of();
         }
         List<String> names = groups.getFirst();
-        boolean wrong = names.stream().anyMatch(name -> !name.matches("[A-Za-z_]\\w*"))
+        boolean isMalformed = names.stream().anyMatch(name -> !name.matches("[A-Za-z_]\\w*"))
                 || groups.stream().anyMatch(values -> values.size() > names.size());
-        if (wrong) {
+        if (isMalformed) {
             return List.of();
         }
         return groups.stream()

@@ -37,7 +37,7 @@ abstract sealed class NamedSection permits InstanceSection, GroupSection, Script
         for (Statement statement : section.inner()) {
             String label = header.label() + ": " + statement.keyword();
             if (!read(statement, label, new Source(statement.at(), label))) {
-                diagnostics.notConverted(statement, label, block);
+                diagnostics.reportUnconverted(statement, label, block);
                 omissions.put(statement.at(), statement.keyword());
             }
         }
@@ -47,8 +47,8 @@ abstract sealed class NamedSection permits InstanceSection, GroupSection, Script
     abstract boolean read(Statement statement, String label, Source source);
 
     /** Warns about a keyword without a counterpart, and notes it for a comment in the HOCON. */
-    final void leaveOut(Position at, String label, Block within, String keyword) {
-        diagnostics.keywordLeftOut(at, label, within, keyword);
+    final void skip(Position at, String label, Block within, String keyword) {
+        diagnostics.warnIgnoredKeyword(at, label, within, keyword);
         omissions.put(at, keyword);
     }
 
@@ -58,8 +58,8 @@ abstract sealed class NamedSection permits InstanceSection, GroupSection, Script
 
     /** Opens the HOCON object, below comments that say where it comes from and what was left out. */
     final void open(HoconWriter writer) {
-        writer.comment(header.label() + ", " + diagnostics.where(header.position()));
-        diagnostics.commentOmissions(writer, omissions);
+        writer.comment(header.label() + ", " + diagnostics.describePosition(header.position()));
+        diagnostics.writeOmissionComments(writer, omissions);
         writer.open(name, header);
     }
 }

@@ -65,11 +65,11 @@ final class Preprocessor {
         this.context = context;
         this.random = new SplittableRandom(context.configId().hashCode());
         this.diagnostics = diagnostics;
-        this.includes = new IncludeFiles(file, context, diagnostics, limit, this::file);
+        this.includes = new IncludeFiles(file, context, diagnostics, limit, this::readFile);
     }
 
     List<Line> read(String text) {
-        file(file, text);
+        readFile(file, text);
         return lines;
     }
 
@@ -78,13 +78,13 @@ final class Preprocessor {
         return linesForOtherHosts;
     }
 
-    private void file(String name, String text) {
+    private void readFile(String name, String text) {
         String[] raw = text.split("\r\n|\r|\n", -1);
-        Definition collecting = null;
+        Definition openDefinition = null;
         for (int i = 0; i < raw.length; i++) {
-            String plain = withoutComment(raw[i]);
+            String uncommented = withoutComment(raw[i]);
             Position at = new Position(name, i + 1);
-            if (TEMPLATE.matcher(plain).matches()) {
+            if (TEMPLATE.matcher(uncommented).matches()) {
                 diagnostics.fault(
                         FaultReason.SYNTAX,
                         at,
@@ -93,30 +93,32 @@ final class Preprocessor {
                         "values instead of {{ ... }} or {% ... %}; this file is a template, so render it first");
                 return;
             }
-            if (plain.indexOf('\u00A0') >= 0) {
-                diagnostics.warnSurprise(
+            if (uncommented.indexOf('\u00A0') >= 0) {
+                diagnostics.warnQuirk(
                         new Source(at, ""),
                         "contains a non-breaking space, which keepalived reads as part of the word; use a"
                                 + " normal space");
             }
-            boolean continues = plain.endsWith("\\");
-            String content = continues ? plain.substring(0, plain.length() - 1).stripTrailing() : plain;
-            if (collecting != null) {
+            boolean continues = uncommented.endsWith("\\");
+            String content = continues
+                    ? uncommented.substring(0, uncommented.length() - 1).stripTrailing()
+                    : uncommented;
+            if (openDefinition != null) {
                 // An empty line ends a value, one with only a comment does not.
-                if (!plain.isEmpty()) {
-                    collecting.lines.add(new Line(at, content));
+                if (!uncommented.isEmpty()) {
+                    openDefinition.lines.add(new Line(at, content));
                 }
-                if (raw[i].isEmpty() || (!plain.isEmpty() && !continues)) {
-                    collecting = null;
+                if (raw[i].isEmpty() || (!uncommented.isEmpty() && !continues)) {
+                    openDefinition = null;
                 }
                 continue;
             }
-            if (!limit.spend(plain.length())) {
+            if (!limit.spend(uncommented.length())) {
                 reportLimit(at);
                 return;
             }
             if (continues && DEFINITION.matcher(content).matches()) {
-                collecting = define(at, content, true);
+                openDefinition = define(at, content, true);
             } else {
                 // Only definitions continue on the next line. Elsewhere the backslash is part of the last word.
                 process(name, new Line(at, continues ? content + "\\" : content));
@@ -155,7 +157,7 @@ final class Preprocessor {
                 return;
             }
             Line next = work.pop();
-            next = expanded(name, next, work);
+            next = expand(name, next, work);
             if (limit.isSpent()) {
                 reportLimit(line.at());
                 return;
@@ -174,7 +176,7 @@ final class Preprocessor {
             }
             seeded |= next.text().startsWith("random_seed");
             // What follows a brace is a line of its own, with its own condition.
-            int cut = afterBrace(next.text());
+            int cut = indexAfterFirstBrace(next.text());
             lines.add(new Line(next.at(), next.text().substring(0, cut)));
             if (cut < next.text().length()) {
                 work.push(new Line(next.at(), next.text().substring(cut)));
@@ -198,7 +200,7 @@ final class Preprocessor {
     }
 
     /** One line with its variables replaced; null if nothing is left of it. Pushes further lines onto {@code work}. */
-    private @Nullable Line expanded(String name, Line line, Deque<Line> work) {
+    private @Nullable Line expand(String name, Line line, Deque<Line> work) {
         Position at = line.at();
         String text = line.text().strip();
         for (int round = 0; round < MAX_SUBSTITUTIONS && text.length() <= MAX_LENGTH; round++) {
@@ -207,7 +209,7 @@ final class Preprocessor {
             }
             if (text.startsWith("@")) {
                 Matcher condition = CONDITION.matcher(text);
-                if (!condition.matches() || !isForUs(at, condition.group(1), condition.group(2))) {
+                if (!condition.matches() || !appliesToThisHost(at, condition.group(1), condition.group(2))) {
                     return null;
                 }
                 text = condition.group(3).strip();
@@ -223,7 +225,7 @@ final class Preprocessor {
                 expandLoop(name, at, text, work);
                 return null;
             }
-            Replacement replacement = replacement(name, at, text);
+            Replacement replacement = findReplacement(name, at, text);
             if (replacement == null) {
                 return new Line(at, text);
             }
@@ -257,14 +259,14 @@ final class Preprocessor {
     private void expandLoop(String name, Position at, String text, Deque<Line> work) {
         int close = text.indexOf(')');
         String head = close < 0 ? "" : text.substring(0, close);
-        Replacement use = replacement(name, at, head);
+        Replacement use = findReplacement(name, at, head);
         while (use != null && !use.value.multiline && limit.spend(LINE_COST + head.length())) {
             head = use.applyTo(head);
-            use = replacement(name, at, head);
+            use = findReplacement(name, at, head);
         }
         List<List<String>> iterations = LoopExpansion.iterations(head);
         if (iterations.isEmpty()) {
-            diagnostics.warnSurprise(
+            diagnostics.warnQuirk(
                     new Source(at, text.substring(0, 4)),
                     "is ignored, as in keepalived; the valid forms are ~SEQ(NAME, START, STEP, END) and ~LST(NAME,"
                             + " VALUE, VALUE)");
@@ -288,16 +290,16 @@ final class Preprocessor {
         }
     }
 
-    private @Nullable Replacement replacement(String name, Position at, String text) {
+    private @Nullable Replacement findReplacement(String name, Position at, String text) {
         Matcher use = VARIABLE_USE.matcher(text);
         while (use.find()) {
             String variable = use.group(1) != null ? use.group(1) : use.group(3);
             Definition value = use.group(1) != null
-                    ? predefined(name, at, variable, use.group(2).strip())
+                    ? findPredefined(name, at, variable, use.group(2).strip())
                     : null;
-            Definition own = definitions.get(variable);
-            if (own != null && !(own.multiline && use.end() < text.length())) {
-                value = own;
+            Definition userDefined = definitions.get(variable);
+            if (userDefined != null && !(userDefined.multiline && use.end() < text.length())) {
+                value = userDefined;
             }
             if (value != null) {
                 return new Replacement(use.start(), use.end(), value);
@@ -306,17 +308,17 @@ final class Preprocessor {
         return null;
     }
 
-    private @Nullable Definition predefined(String name, Position at, String variable, String parameter) {
+    private @Nullable Definition findPredefined(String name, Position at, String variable, String parameter) {
         String value = switch (variable) {
             case "_PWD" ->
-                IncludeFiles.folder(name)
+                IncludeFiles.directoryOf(name)
                         .map(path -> path.toAbsolutePath().normalize().toString())
                         .orElse(".");
             case "_INSTANCE" -> context.configId();
             case "_HASH" -> "#";
             case "_BANG" -> "!";
-            case "_ENV" -> environment(at, parameter);
-            case "_RANDOM" -> random(at, parameter);
+            case "_ENV" -> readEnvironment(at, parameter);
+            case "_RANDOM" -> nextRandom(at, parameter);
             default -> null;
         };
         if (value == null) {
@@ -328,7 +330,7 @@ final class Preprocessor {
     }
 
     /** {@code ${_RANDOM [MIN [MAX]]}}; null if the bounds are not numbers. */
-    private @Nullable String random(Position at, String parameter) {
+    private @Nullable String nextRandom(Position at, String parameter) {
         Matcher bounds = BOUNDS.matcher(parameter);
         if (!bounds.matches()) {
             return null;
@@ -342,7 +344,7 @@ final class Preprocessor {
                     "the number that keepalived generates from this random_seed; with a different number, two hosts"
                             + " could become MASTER");
         } else {
-            diagnostics.warnSurprise(
+            diagnostics.warnQuirk(
                     new Source(at, "${_RANDOM}"), "is derived from the hostname, so it does not change on restart");
         }
         long min = bounds.group(1) == null ? 0 : Long.parseLong(bounds.group(1));
@@ -350,10 +352,10 @@ final class Preprocessor {
         return String.valueOf(random.nextLong(min, Math.max(min, max) + 1));
     }
 
-    private String environment(Position at, String variable) {
+    private String readEnvironment(Position at, String variable) {
         String value = context.environment().get(variable);
         if (value == null) {
-            diagnostics.warnSurprise(
+            diagnostics.warnQuirk(
                     new Source(at, "${_ENV " + variable + "}"),
                     "is not set, so it expands to an empty string; set it in the systemd unit with Environment= or"
                             + " EnvironmentFile=");
@@ -369,22 +371,22 @@ final class Preprocessor {
             if (!multiline || !parts.group(4).isEmpty()) {
                 definition.lines.add(new Line(at, parts.group(4)));
             }
-            if (parts.group(2) == null || isForUs(at, parts.group(1), parts.group(2))) {
+            if (parts.group(2) == null || appliesToThisHost(at, parts.group(1), parts.group(2))) {
                 definitions.put(parts.group(3), definition);
             }
         }
         return definition;
     }
 
-    private boolean isForUs(Position at, String negation, String id) {
-        boolean ours = id.equals(context.configId()) == negation.isEmpty();
-        if (!ours) {
+    private boolean appliesToThisHost(Position at, String negation, String id) {
+        boolean applies = id.equals(context.configId()) == negation.isEmpty();
+        if (!applies) {
             linesForOtherHosts.add(at);
         }
-        return ours;
+        return applies;
     }
 
-    private static int afterBrace(String text) {
+    private static int indexAfterFirstBrace(String text) {
         char quote = '\0';
         for (int i = 0; i < text.length(); i++) {
             char c = text.charAt(i);

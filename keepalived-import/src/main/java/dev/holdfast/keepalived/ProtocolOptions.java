@@ -15,7 +15,7 @@ final class ProtocolOptions {
     /** A key of {@code unicast}, which is written there. */
     private static final String PEERS_ONLY = "peers-only";
 
-    private static final Map<String, String> OF_GLOBAL_DEFS = Map.of(
+    private static final Map<String, String> GLOBAL_KEYWORDS = Map.of(
             "vrrp_check_unicast_src", PEERS_ONLY,
             "v3_checksum_as_v2", CHECKSUM,
             "vrrp_strict", "strict",
@@ -23,7 +23,7 @@ final class ProtocolOptions {
             "vrrp_lower_prio_no_advert", "lower-prio-no-advert",
             "vrrp_higher_prio_send_advert", "higher-prio-send-advert",
             "vrrp_down_timer_adverts", DOWN_TIMER);
-    private static final Map<String, String> OF_INSTANCE = Map.of(
+    private static final Map<String, String> INSTANCE_KEYWORDS = Map.of(
             "check_unicast_src", PEERS_ONLY,
             "v3_checksum_as_v2", CHECKSUM,
             "strict_mode", "strict",
@@ -45,12 +45,12 @@ final class ProtocolOptions {
 
     /** For {@code global_defs}. */
     static ProtocolOptions global(Diagnostics diagnostics, ValueParser values) {
-        return new ProtocolOptions(diagnostics, values, OF_GLOBAL_DEFS);
+        return new ProtocolOptions(diagnostics, values, GLOBAL_KEYWORDS);
     }
 
     /** For an instance. */
     static ProtocolOptions ofInstance(Diagnostics diagnostics, ValueParser values) {
-        return new ProtocolOptions(diagnostics, values, OF_INSTANCE);
+        return new ProtocolOptions(diagnostics, values, INSTANCE_KEYWORDS);
     }
 
     /** Reads the statement; returns false if its keyword is not handled here. */
@@ -102,7 +102,7 @@ final class ProtocolOptions {
         Item configured = settings.getOrDefault(key, global.settings.get(key));
         if (configured != null && !configured.rendered().equals(value)) {
             Source source = settings.containsKey(key) ? configured.source() : instance;
-            diagnostics.notCarried(
+            diagnostics.warnNotConverted(
                     source, "strict mode does not allow " + key.replace('-', '_') + ", and keepalived resets it too");
             settings.put(key, new Item(value, source));
         }

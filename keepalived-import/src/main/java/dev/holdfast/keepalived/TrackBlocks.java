@@ -37,8 +37,8 @@ final class TrackBlocks {
     /** Reads the statement; returns false if its keyword is not handled here. */
     boolean read(Statement statement, String label) {
         switch (statement.keyword()) {
-            case "track_script" -> references(statement, label, scripts);
-            case "track_interface" -> references(statement, label, interfaces);
+            case "track_script" -> readReferences(statement, label, scripts);
+            case "track_interface" -> readReferences(statement, label, interfaces);
             default -> {
                 return false;
             }
@@ -47,7 +47,7 @@ final class TrackBlocks {
     }
 
     /** Adds the protection that {@code holdfast init} gives a new instance. */
-    void followSwarm(Source instance) {
+    void trackSwarm(Source instance) {
         swarm = Optional.of(new Item("auto", instance));
     }
 
@@ -71,7 +71,7 @@ final class TrackBlocks {
         if (!reference.isWeighted()) {
             return reference;
         }
-        diagnostics.warnSurprise(
+        diagnostics.warnQuirk(
                 reference.source(),
                 reference.name() + " is tracked without a weight, as in keepalived, so its failure causes FAULT: "
                         + why);
@@ -84,7 +84,7 @@ final class TrackBlocks {
         interfaces.removeIf(reference -> {
             boolean own = HoconWriter.string(reference.name()).equals(ownInterface);
             if (own) {
-                diagnostics.notCarried(
+                diagnostics.warnNotConverted(
                         reference.source(),
                         "the instance's own interface is always tracked, without a weight, as in keepalived");
             }
@@ -93,7 +93,7 @@ final class TrackBlocks {
     }
 
     /** Reads the lines of a block: a name, and {@code weight NUMBER [reverse]} if it has its own. */
-    private void references(Statement statement, String label, List<Reference> into) {
+    private void readReferences(Statement statement, String label, List<Reference> into) {
         boolean isScript = statement.keyword().equals("track_script");
         for (Statement entry : values.entries(statement, label)) {
             Source source = new Source(entry.at(), label);
@@ -109,8 +109,7 @@ final class TrackBlocks {
                     && (words.size() == 1 || !words.getFirst().equals("weight"))) {
                 ignored.add(new Ignored(name, "\"" + String.join(" ", words) + "\" after it is not a weight", source));
             } else if (into.stream().anyMatch(other -> other.name().equals(name))) {
-                diagnostics.warnSurprise(
-                        source, name + " is listed twice, and the first line is used, as in keepalived");
+                diagnostics.warnQuirk(source, name + " is listed twice, and the first line is used, as in keepalived");
             } else {
                 into.add(new Reference(
                         name,
@@ -131,7 +130,7 @@ final class TrackBlocks {
     /** @param addressesText the addresses of the instance or group, as text for warnings */
     void write(HoconWriter writer, String addressesText) {
         for (Ignored reference : ignored) {
-            diagnostics.warnSurprise(
+            diagnostics.warnQuirk(
                     reference.source(),
                     reference.name() + " cannot move " + addressesText + " away from this host, as in keepalived: "
                             + reference.why());

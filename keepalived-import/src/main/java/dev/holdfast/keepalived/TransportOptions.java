@@ -29,7 +29,7 @@ final class TransportOptions {
     private @Nullable Source unicast;
     private @Nullable Source faultWithoutPeers;
     /** {@code unicast_src_ip} and {@code mcast_src_ip} are one setting; the last line wins. */
-    private @Nullable Item source;
+    private @Nullable Item sourceAddress;
 
     private @Nullable Item group;
     private @Nullable Item ttl;
@@ -47,12 +47,12 @@ final class TransportOptions {
     boolean read(Statement statement, String label) {
         switch (statement.keyword()) {
             case "unicast_src_ip", "mcast_src_ip" ->
-                source = source(statement, label).orElse(source);
+                sourceAddress = readSource(statement, label).orElse(sourceAddress);
             case "mcast_dst_ip" -> group = values.string(statement, label).orElse(group);
             case "unicast_ttl" -> ttl = values.number(statement, label).orElse(ttl);
             case "unicast_peer" -> {
                 unicast = new Source(statement.at(), label);
-                peers(statement, label);
+                readPeers(statement, label);
             }
             case "old_unicast_checksum" -> {
                 // "never" is our default, and keepalived ignores any other argument.
@@ -72,7 +72,7 @@ final class TransportOptions {
         return !peers.isEmpty();
     }
 
-    private Optional<Item> source(Statement statement, String label) {
+    private Optional<Item> readSource(Statement statement, String label) {
         return values.string(statement, label)
                 .map(item -> new Item(
                         HoconWriter.string(ADDRESS_SUFFIX
@@ -82,14 +82,14 @@ final class TransportOptions {
     }
 
     /** Reads the peers with their options, one a line. */
-    private void peers(Statement statement, String label) {
+    private void readPeers(Statement statement, String label) {
         for (Statement entry : values.entries(statement, label)) {
             Map<String, String> limits = new HashMap<>();
             List<Word> words = entry.arguments();
             for (int i = 0; i < words.size(); i += 2) {
                 String word = words.get(i).text();
                 if (!PEER_OPTIONS.contains(word) || i + 1 == words.size()) {
-                    diagnostics.notCarried(
+                    diagnostics.warnNotConverted(
                             entry.at(),
                             label,
                             "only the first word of a line is a peer, as in keepalived; " + word
@@ -107,7 +107,7 @@ final class TransportOptions {
         if (isLiteral(peer.address(), family)) {
             return false;
         }
-        diagnostics.warnSurprise(
+        diagnostics.warnQuirk(
                 peer.source(),
                 peer.address() + " receives no advertisements, as in keepalived: it is not an IP address of the"
                         + " same family");
@@ -124,7 +124,7 @@ final class TransportOptions {
     }
 
     /** Returns the group if it is a multicast address of the family (IPv6: link-local); otherwise warns. */
-    static Optional<Item> group(Diagnostics diagnostics, Optional<Item> group, IpFamily family) {
+    static Optional<Item> validateGroup(Diagnostics diagnostics, Optional<Item> group, IpFamily family) {
         Optional<Item> usable = group.filter(item -> {
             String address = item.rendered().replace("\"", "");
             return isLiteral(address, family)
@@ -133,7 +133,7 @@ final class TransportOptions {
         });
         if (usable.isEmpty()) {
             group.ifPresent(
-                    item -> diagnostics.warnSurprise(
+                    item -> diagnostics.warnQuirk(
                             item.source(),
                             item.rendered()
                                     + " is ignored, as in keepalived: it is not a link-local multicast group of this address family"));
@@ -169,22 +169,23 @@ final class TransportOptions {
                     "there is no usable peer, so advertisements are sent by multicast, as in keepalived");
             unicast = null;
         }
-        if (source != null && !isLiteral(source.rendered().replace("\"", ""), family)) {
-            diagnostics.warnSurprise(
-                    source.source(),
-                    source.rendered() + " is ignored, as in keepalived: it is not an IP address of the same family");
-            source = null;
+        if (sourceAddress != null && !isLiteral(sourceAddress.rendered().replace("\"", ""), family)) {
+            diagnostics.warnQuirk(
+                    sourceAddress.source(),
+                    sourceAddress.rendered()
+                            + " is ignored, as in keepalived: it is not an IP address of the same family");
+            sourceAddress = null;
         }
-        group = group(diagnostics, Optional.ofNullable(group), family).orElse(null);
+        group = validateGroup(diagnostics, Optional.ofNullable(group), family).orElse(null);
         if (unicast != null) {
             // A list shared by all hosts includes this host, which needs no advertisement from itself.
-            Set<String> seen = new HashSet<>(source == null ? Set.of() : Set.of(source.rendered()));
+            Set<String> seen = new HashSet<>(sourceAddress == null ? Set.of() : Set.of(sourceAddress.rendered()));
             peers.removeIf(peer -> !seen.add(HoconWriter.string(peer.address())));
             peers.removeIf(peer -> isLocal(peer, virtualAddresses));
             warnIfSet(group, "a multicast group does not apply to unicast, and keepalived ignores it too");
             writer.open("unicast", unicast);
-            writer.putIfSet("source", source);
-            writer.putList("peers", peers.stream().map(this::rendered).toList());
+            writer.putIfSet("source", sourceAddress);
+            writer.putList("peers", peers.stream().map(this::render).toList());
             writer.putIfSet("ttl", ttl);
             writer.putIfSet("old-checksum", oldChecksum);
             // keepalived accepts any sender, so hosts that don't list each other still have one MASTER.
@@ -195,18 +196,18 @@ final class TransportOptions {
             return;
         }
         warnIfSet(ttl, "without unicast_peer, advertisements are sent by multicast with a TTL of 255");
-        if (source != null && source.source().label().endsWith("unicast_src_ip")) {
+        if (sourceAddress != null && sourceAddress.source().label().endsWith("unicast_src_ip")) {
             warnIfSet(
-                    source,
+                    sourceAddress,
                     "without unicast_peer, advertisements are sent by multicast from this address, as in"
                             + " keepalived");
         }
         if (group == null) {
             group = globalGroup.orElse(null);
         }
-        if (source != null || group != null) {
+        if (sourceAddress != null || group != null) {
             writer.open("multicast");
-            writer.putIfSet("source", source);
+            writer.putIfSet("source", sourceAddress);
             writer.putIfSet("group", group);
             writer.close();
         }
@@ -218,7 +219,7 @@ final class TransportOptions {
         boolean local = address.toInetAddress().isLoopbackAddress()
                 || virtualAddresses.stream().map(IpAddress::parse).anyMatch(address::equals);
         if (local) {
-            diagnostics.warnSurprise(
+            diagnostics.warnQuirk(
                     peer.source(),
                     address + " is the MASTER itself and is ignored; list the other hosts' own addresses");
         }
@@ -227,22 +228,22 @@ final class TransportOptions {
 
     private void warnIfSet(@Nullable Item item, String why) {
         if (item != null) {
-            diagnostics.notCarried(item.source(), why);
+            diagnostics.warnNotConverted(item.source(), why);
         }
     }
 
-    private Item rendered(Peer peer) {
+    private Item render(Peer peer) {
         Map<String, String> limits = peer.limits();
         // keepalived checks a peer's TTL only if a limit is set, and sends over IPv6 with a hop limit of 64.
         if (limits.isEmpty()) {
             limits = Map.of("min_ttl", "0");
         }
-        String text = "{ address = " + HoconWriter.quote(peer.address()) + limit("min-ttl", limits.get("min_ttl"))
-                + limit("max-ttl", limits.get("max_ttl")) + " }";
+        String text = "{ address = " + HoconWriter.quote(peer.address()) + renderLimit("min-ttl", limits.get("min_ttl"))
+                + renderLimit("max-ttl", limits.get("max_ttl")) + " }";
         return new Item(text, peer.source());
     }
 
-    private static String limit(String key, @Nullable String value) {
+    private static String renderLimit(String key, @Nullable String value) {
         return Optional.ofNullable(value)
                 .map(text -> ", " + key + " = " + ValueParser.number(text))
                 .orElse("");

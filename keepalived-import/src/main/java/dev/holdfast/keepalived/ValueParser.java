@@ -20,7 +20,7 @@ final class ValueParser {
     private static final Set<String> TRUE = Set.of("true", "on", "yes");
     private static final Set<String> FALSE = Set.of("false", "off", "no");
 
-    private static final Pattern WHOLE = Pattern.compile("(-?\\d{1,9})(.*)");
+    private static final Pattern INTEGER = Pattern.compile("(-?\\d{1,9})(.*)");
     private static final Pattern DECIMAL = Pattern.compile("(-?\\d{1,9}(?:\\.\\d{1,6})?)(.*)");
 
     private static final Range GARP_RANGE = new Range("0", "999999999", true, "");
@@ -49,26 +49,26 @@ final class ValueParser {
             Map.entry("fall", new Range("1", "999999999", true, "1")));
 
     private static final int MAX_WEIGHT = 253;
-    private static final int MAX_NAME = 64;
+    private static final int MAX_NAME_LENGTH = 64;
 
     /**
      * The values that keepalived accepts for a number.
      *
-     * @param tail whether it ignores text after the digits
-     * @param otherwise the replacement for an invalid value; empty if the line is ignored
+     * @param ignoresSuffix whether it ignores text after the digits
+     * @param fallback the replacement for an invalid value; empty if the line is ignored
      */
-    private record Range(String min, String max, boolean tail, String otherwise) {
-        String effectiveValue(String written, Pattern form) {
+    private record Range(String min, String max, boolean ignoresSuffix, String fallback) {
+        String effectiveValue(String written, Pattern syntax) {
             String text = written.replaceFirst("^\\+", "").replaceFirst("^\\.", "0.");
             // Where keepalived ignores a suffix, it reads a word as 0.
-            Matcher number = form.matcher(tail && !text.matches("-?\\d.*") ? "0" + text : text);
-            if (number.matches() && (tail || number.group(2).isEmpty())) {
+            Matcher number = syntax.matcher(ignoresSuffix && !text.matches("-?\\d.*") ? "0" + text : text);
+            if (number.matches() && (ignoresSuffix || number.group(2).isEmpty())) {
                 BigDecimal value = new BigDecimal(number.group(1));
                 if (value.compareTo(new BigDecimal(min)) >= 0 && value.compareTo(new BigDecimal(max)) <= 0) {
                     return value.toPlainString();
                 }
             }
-            return otherwise;
+            return fallback;
         }
     }
 
@@ -81,7 +81,7 @@ final class ValueParser {
     /** Makes a name safe for logs and metrics; keepalived allows spaces in names. */
     static String name(String original) {
         String name = original.replaceAll("[\\s\\p{Cc}\"'\\\\{}]", "_");
-        return name.substring(0, Math.min(name.length(), MAX_NAME));
+        return name.substring(0, Math.min(name.length(), MAX_NAME_LENGTH));
     }
 
     /** The one word after a keyword, without a trailing comma; empty and reported if there is none. */
@@ -101,7 +101,7 @@ final class ValueParser {
             return Optional.empty();
         }
         if (statement.arguments().size() > 1) {
-            diagnostics.notCarried(statement.at(), label, "has more than one value; only the first is used");
+            diagnostics.warnNotConverted(statement.at(), label, "has more than one value; only the first is used");
         }
         return Optional.of(statement.arguments().getFirst().text());
     }
@@ -122,7 +122,7 @@ final class ValueParser {
             return List.of();
         }
         if (!statement.arguments().isEmpty()) {
-            diagnostics.notCarried(statement.at(), label, "the text before the { is ignored");
+            diagnostics.warnNotConverted(statement.at(), label, "the text before the { is ignored");
         }
         return statement.block();
     }
@@ -142,7 +142,7 @@ final class ValueParser {
         }
         Optional<String> word = verbatim(statement, label);
         if (word.filter(text -> TRUE.contains(text) || FALSE.contains(text)).isEmpty()) {
-            word.ifPresent(text -> diagnostics.warnSurprise(
+            word.ifPresent(text -> diagnostics.warnQuirk(
                     source,
                     text
                             + " is ignored along with its keyword, as in keepalived, which accepts true, on,"
@@ -182,18 +182,18 @@ final class ValueParser {
     }
 
     /** The number as keepalived reads it; unchanged if the keyword has no range. */
-    private Optional<String> effectiveNumber(Statement statement, String label, Pattern form) {
+    private Optional<String> effectiveNumber(Statement statement, String label, Pattern syntax) {
         Range range = RANGES.get(statement.keyword().replaceFirst("^vrrp_", ""));
         return range == null
                 ? word(statement, label)
                 : verbatim(statement, label)
-                        .flatMap(text -> effectiveNumber(range, text, form, new Source(statement.at(), label)));
+                        .flatMap(text -> effectiveNumber(range, text, syntax, new Source(statement.at(), label)));
     }
 
-    private Optional<String> effectiveNumber(Range range, String text, Pattern form, Source source) {
-        String effective = range.effectiveValue(text, form);
+    private Optional<String> effectiveNumber(Range range, String text, Pattern syntax, Source source) {
+        String effective = range.effectiveValue(text, syntax);
         if (!effective.equals(text) && !text.equals("+" + effective)) {
-            diagnostics.warnSurprise(
+            diagnostics.warnQuirk(
                     source,
                     text + (effective.isEmpty() ? " is ignored" : " means " + effective)
                             + ", as in keepalived, which accepts " + range.min() + " to " + range.max());
@@ -207,12 +207,12 @@ final class ValueParser {
      * @param max the largest that keepalived accepts there; it ignores a larger weight, but not its line
      */
     Optional<String> weight(String text, int max, Source source) {
-        return effectiveNumber(new Range(String.valueOf(-max), String.valueOf(max), true, ""), text, WHOLE, source)
+        return effectiveNumber(new Range(String.valueOf(-max), String.valueOf(max), true, ""), text, INTEGER, source)
                 .map(number -> String.valueOf(Math.clamp(new BigDecimal(number).longValue(), -MAX_WEIGHT, MAX_WEIGHT)));
     }
 
     Optional<Item> number(Statement statement, String label) {
-        return effectiveNumber(statement, label, WHOLE)
+        return effectiveNumber(statement, label, INTEGER)
                 .map(text -> new Item(number(text), new Source(statement.at(), label)));
     }
 
@@ -249,7 +249,7 @@ final class ValueParser {
         }
         List<String> words = statement.words();
         if (words.size() > 1) {
-            diagnostics.warnSurprise(
+            diagnostics.warnQuirk(
                     new Source(statement.at(), label),
                     words.getFirst() + " runs without \"" + String.join(" ", words.subList(1, words.size()))
                             + "\", as in keepalived: put the whole command in quotes");
@@ -270,7 +270,7 @@ final class ValueParser {
                 : statement.arguments().getFirst().text();
         Optional<String> problem = whyHookCannotRun(line);
         if (problem.isPresent()) {
-            diagnostics.warnSurprise(
+            diagnostics.warnQuirk(
                     new Source(statement.at(), label), "does not run, as in keepalived: " + problem.get());
             return Optional.empty();
         }
@@ -286,7 +286,7 @@ final class ValueParser {
                 .skip(1)
                 .limit(2)
                 .allMatch(word -> word.text().matches("\\w[\\w.@-]{0,255}\\$?"))) {
-            diagnostics.warnSurprise(
+            diagnostics.warnQuirk(
                     new Source(statement.at(), label),
                     "does not run, as in keepalived: the second word is read as the user name; quote the whole"
                             + " command");

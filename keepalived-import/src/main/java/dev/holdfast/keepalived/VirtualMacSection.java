@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /** {@code use_vmac} and {@code vmac_xmit_base} of one instance. */
 final class VirtualMacSection {
     private static final String KEY = "virtual-mac";
-    private static final int MAX_NAME = 15;
+    private static final int MAX_NAME_LENGTH = 15;
 
     private final Diagnostics diagnostics;
     private final Optional<String> prefix;
@@ -26,16 +26,16 @@ final class VirtualMacSection {
     }
 
     /** {@code use_vmac [[name] NAME] [MAC] [netlink_notify_msg] [group GROUP]}. */
-    void use(Statement statement, Source source) {
-        repeated(useVmac, source);
+    void readUseVmac(Statement statement, Source source) {
+        warnIfRepeated(useVmac, source);
         useVmac = source;
         List<Word> words = new ArrayList<>(statement.arguments());
         while (!words.isEmpty()) {
             String word = words.removeFirst().text();
             if (word.equals("netlink_notify_msg")) {
-                diagnostics.notCarried(source, "the option " + word + " is not needed");
+                diagnostics.warnNotConverted(source, "the option " + word + " is not needed");
             } else if (word.equals("group") && !words.isEmpty()) {
-                diagnostics.notCarried(
+                diagnostics.warnNotConverted(
                         source, "the option group " + words.removeFirst().text() + " is not supported");
             } else if (word.indexOf(':') >= 0) {
                 address = Optional.of(word);
@@ -47,14 +47,14 @@ final class VirtualMacSection {
     }
 
     /** {@code vmac_xmit_base}. */
-    void transmitFromBase(Source source) {
-        repeated(xmitBase, source);
+    void readXmitBase(Source source) {
+        warnIfRepeated(xmitBase, source);
         xmitBase = source;
     }
 
-    private void repeated(@Nullable Source before, Source source) {
+    private void warnIfRepeated(@Nullable Source before, Source source) {
         if (before != null) {
-            diagnostics.repeated(source);
+            diagnostics.warnRepeated(source);
         }
     }
 
@@ -68,17 +68,17 @@ final class VirtualMacSection {
         Source source = useVmac;
         if (source == null) {
             if (xmitBase != null) {
-                diagnostics.notCarried(xmitBase, "has no effect without use_vmac");
+                diagnostics.warnNotConverted(xmitBase, "has no effect without use_vmac");
             }
             return;
         }
-        Optional<String> link = name.or(() -> prefix.map(start -> prefixed(start, virtualRouterId, ipv6)));
-        if (link.isEmpty() && address.isEmpty() && xmitBase == null) {
+        Optional<String> interfaceName = name.or(() -> prefix.map(start -> prefixedName(start, virtualRouterId, ipv6)));
+        if (interfaceName.isEmpty() && address.isEmpty() && xmitBase == null) {
             writer.put(KEY, new Item("true", source));
             return;
         }
         writer.open(KEY, source);
-        link.ifPresent(text -> writer.put("name", new Item(HoconWriter.string(text), source)));
+        interfaceName.ifPresent(text -> writer.put("name", new Item(HoconWriter.string(text), source)));
         address.ifPresent(text ->
                 writer.put("address", new Item(HoconWriter.quote(completeMac(text, virtualRouterId)), source)));
         if (xmitBase != null) {
@@ -88,9 +88,9 @@ final class VirtualMacSection {
     }
 
     /** Shortens the prefix if the name would be too long, as in keepalived. */
-    private static String prefixed(String prefix, String virtualRouterId, boolean ipv6) {
+    private static String prefixedName(String prefix, String virtualRouterId, boolean ipv6) {
         String end = (ipv6 ? "6." : ".") + virtualRouterId;
-        return prefix.substring(0, Math.max(0, Math.min(prefix.length(), MAX_NAME - end.length()))) + end;
+        return prefix.substring(0, Math.max(0, Math.min(prefix.length(), MAX_NAME_LENGTH - end.length()))) + end;
     }
 
     /** Pads one-digit bytes, and appends the virtual router id if there are only five. */

@@ -2,7 +2,7 @@ package dev.holdfast.keepalived;
 
 /** Limits the work spent on variables, patterns and includes of one file. Not thread-safe. */
 final class WorkLimit {
-    /** The cost of one file or folder entry. Reading one character costs 1. */
+    /** The cost of one file or directory entry. Reading one character costs 1. */
     static final long FILE_COST = 1_000;
 
     /** About one second. A file with thousands of lines needs a hundredth of it. */

@@ -48,8 +48,8 @@ class ConfigLoaderTest {
     }
 
     @Test
-    void namesKeepalivedKeywordsInHostWarnings(@TempDir Path folder) throws Exception {
-        Path file = Files.writeString(folder.resolve("k.conf"), """
+    void namesKeepalivedKeywordsInHostWarnings(@TempDir Path directory) throws Exception {
+        Path file = Files.writeString(directory.resolve("k.conf"), """
                 vrrp_instance VI_1 {
                   interface nosuch0
                   virtual_router_id 51
@@ -64,10 +64,11 @@ class ConfigLoaderTest {
     }
 
     @Test
-    void rejectsForcingCheckInKeepalivedConf(@TempDir Path folder) throws IOException {
-        Path script = Files.writeString(folder.resolve("heal.sh"), "#!/bin/sh\ndocker swarm init --force-new-cluster");
+    void rejectsForcingCheckInKeepalivedConf(@TempDir Path directory) throws IOException {
+        Path script =
+                Files.writeString(directory.resolve("heal.sh"), "#!/bin/sh\ndocker swarm init --force-new-cluster");
         Files.setPosixFilePermissions(script, PosixFilePermissions.fromString("rwx------"));
-        Path file = Files.writeString(folder.resolve("keepalived.conf"), """
+        Path file = Files.writeString(directory.resolve("keepalived.conf"), """
                 vrrp_script s {
                   script %s
                 }

@@ -31,11 +31,11 @@ class ImporterFuzzTest {
     private static final HoconLoader LOADER = new HoconLoader(Map.of(), () -> "this-host");
 
     @TempDir
-    private static Path folder;
+    private static Path directory;
 
-    private static Stream<byte[]> readSamples(String folder, String suffix) throws IOException {
+    private static Stream<byte[]> readSamples(String directory, String suffix) throws IOException {
         List<byte[]> files = new ArrayList<>();
-        try (Stream<Path> paths = Files.list(Path.of(folder))) {
+        try (Stream<Path> paths = Files.list(Path.of(directory))) {
             for (Path file :
                     paths.filter(f -> f.toString().endsWith(suffix)).sorted().toList()) {
                 files.add(Files.readAllBytes(file));
@@ -85,16 +85,16 @@ class ImporterFuzzTest {
     @FuzzTest
     void terminatesOnMutuallyIncludingFiles(FuzzedDataProvider data) {
         for (int file = 0; file < 4; file++) {
-            write(folder.resolve(file + ".conf"), LineGenerator.lines(data));
+            write(directory.resolve(file + ".conf"), LineGenerator.lines(data));
         }
         try {
-            assertLoads(
-                    KeepalivedImporter.importFile(folder.resolve("0.conf"), "a").hocon());
+            assertLoads(KeepalivedImporter.importFile(directory.resolve("0.conf"), "a")
+                    .hocon());
         } catch (ConfigException e) {
             assertThat(e.faults()).isNotEmpty();
             assertThat(e.faults())
                     .allSatisfy(fault ->
-                            assertThat(Path.of(fault.position().file())).hasParent(folder));
+                            assertThat(Path.of(fault.position().file())).hasParent(directory));
         }
     }
 

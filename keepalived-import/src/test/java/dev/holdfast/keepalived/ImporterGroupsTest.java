@@ -122,7 +122,7 @@ class ImporterGroupsTest {
         assertThat(vrrp.scripts()).extracting(ScriptConfig::command).containsExactly(Command.of("/bin/true"));
         assertThat(vrrp.groups()).extracting(group -> group.members().size()).containsExactly(2);
         assertThat(loaded.warnings())
-                .filteredOn(warning -> warning.reason() == WarningReason.KEEPALIVED_MEANING)
+                .filteredOn(warning -> warning.reason() == WarningReason.KEEPALIVED_QUIRK)
                 .extracting(warning ->
                         warning.key().orElseThrow() + " " + warning.text().replaceFirst(".*this name", ""))
                 .containsExactly(

@@ -22,10 +22,10 @@ class ImporterHmacTest {
     private static final String SECRET = "0123456789abcdef0123456789abcdef";
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private Path writeFile(String name, String text, String permissions) throws IOException {
-        Path file = Files.writeString(folder.resolve(name), text);
+        Path file = Files.writeString(directory.resolve(name), text);
         return Files.setPosixFilePermissions(file, PosixFilePermissions.fromString(permissions));
     }
 
@@ -72,7 +72,7 @@ class ImporterHmacTest {
                         20));
         assertThat(imported.warnings())
                 .hasSize(2)
-                .allSatisfy(warning -> assertThat(warning.reason()).isEqualTo(WarningReason.NOT_CARRIED_OVER))
+                .allSatisfy(warning -> assertThat(warning.reason()).isEqualTo(WarningReason.NOT_CONVERTED))
                 .extracting(ConfigWarning::message)
                 .noneMatch(message -> message.contains(SECRET))
                 .anyMatch(message -> message.contains("is overridden by auth_hmac"));

@@ -58,13 +58,13 @@ class ImporterKeywordsTest {
                 .map(ConfigWarning::message)
                 .toList();
 
-        if (keyword.outcome() == Outcome.LEFT_OUT) {
+        if (keyword.outcome() == Outcome.IGNORED) {
             assertThat(messages)
                     .anySatisfy(message -> assertThat(message).contains(keyword.name() + ": ", "is ignored"));
         }
         assertThat(messages)
                 .allSatisfy(message -> assertThat(message).doesNotContain("not a known keyword", "is not valid here"));
-        if (keyword.outcome() != Outcome.LEFT_OUT) {
+        if (keyword.outcome() != Outcome.IGNORED) {
             assertThat(messages).allSatisfy(message -> assertThat(message).doesNotContain("is ignored: "));
         }
     }

@@ -272,10 +272,10 @@ class ImporterLeniencyTest {
     }
 
     @Test
-    void namesIncludedFileInMergedWarning(@TempDir Path folder) throws ConfigException, IOException {
-        Path other = Files.writeString(folder.resolve("other.conf"), "smtp_alert\n");
+    void namesIncludedFileInMergedWarning(@TempDir Path directory) throws ConfigException, IOException {
+        Path other = Files.writeString(directory.resolve("other.conf"), "smtp_alert\n");
         Path file = Files.writeString(
-                folder.resolve("k.conf"),
+                directory.resolve("k.conf"),
                 "global_defs {\nsmtp_server 10.0.0.1\ninclude " + other + "\n}\n" + OPEN_INSTANCE + "}");
         assertThat(ConfigLoader.loadForCheck(file).warnings())
                 .extracting(ConfigWarning::message)
@@ -285,10 +285,10 @@ class ImporterLeniencyTest {
     @ParameterizedTest
     @ValueSource(
             strings = {"! Configuration File\n", "# a comment\n\n  global_defs {\n}\n", "@^other $X=1\n", "", "$X=1\n"})
-    void loadsKeepalivedConfRegardlessOfFileName(String head, @TempDir Path folder)
+    void loadsKeepalivedConfRegardlessOfFileName(String head, @TempDir Path directory)
             throws ConfigException, IOException {
-        Path file = Files.writeString(folder.resolve("holdfast.conf"), head + OPEN_INSTANCE + "}\n");
-        Path including = Files.writeString(folder.resolve("other.conf"), "# as it is\ninclude " + file + "\n");
+        Path file = Files.writeString(directory.resolve("holdfast.conf"), head + OPEN_INSTANCE + "}\n");
+        Path including = Files.writeString(directory.resolve("other.conf"), "# as it is\ninclude " + file + "\n");
 
         assertThat(List.of(ConfigLoader.loadForCheck(file), ConfigLoader.loadForCheck(including)))
                 .extracting(ImporterLeniencyTest::describeInstances)

@@ -88,8 +88,8 @@ class ImporterLimitsTest {
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("includes")
-    void rejectsExcessiveIncludesInTime(String name, String text, @TempDir Path folder) throws IOException {
-        Path file = Files.writeString(folder.resolve("k.conf"), text);
+    void rejectsExcessiveIncludesInTime(String name, String text, @TempDir Path directory) throws IOException {
+        Path file = Files.writeString(directory.resolve("k.conf"), text);
         assertThat(loadWithinLimit(() -> KeepalivedImporter.importFile(file, "a")))
                 .get()
                 .extracting(Throwable::getMessage)
@@ -98,11 +98,11 @@ class ImporterLimitsTest {
     }
 
     @Test
-    void doesNotBlockOnFifoMatchedByGlob(@TempDir Path folder) throws Exception {
-        Path fifo = folder.resolve("fifo");
+    void doesNotBlockOnFifoMatchedByGlob(@TempDir Path directory) throws Exception {
+        Path fifo = directory.resolve("fifo");
         assertThat(new ProcessBuilder("mkfifo", fifo.toString()).start().waitFor())
                 .isZero();
-        Path file = Files.writeString(folder.resolve("k.conf"), "include " + folder + "/*/*\ninclude f*\n");
+        Path file = Files.writeString(directory.resolve("k.conf"), "include " + directory + "/*/*\ninclude f*\n");
 
         assertThat(loadWithinLimit(() -> KeepalivedImporter.importFile(file, "a")))
                 .isEmpty();
@@ -110,16 +110,16 @@ class ImporterLimitsTest {
 
     /** Each of 40 files includes all later ones, so the number of reads would grow exponentially without a limit. */
     @Test
-    void rejectsExponentialIncludesInTime(@TempDir Path folder) throws IOException {
+    void rejectsExponentialIncludesInTime(@TempDir Path directory) throws IOException {
         List<Integer> files = IntStream.range(0, 40).boxed().toList();
         for (int file : files) {
             String includes = files.stream()
                     .filter(other -> other > file)
                     .map("include %d.conf\n"::formatted)
                     .collect(Collectors.joining());
-            Files.writeString(folder.resolve(file + ".conf"), includes);
+            Files.writeString(directory.resolve(file + ".conf"), includes);
         }
-        assertThat(loadWithinLimit(() -> KeepalivedImporter.importFile(folder.resolve("0.conf"), "a")))
+        assertThat(loadWithinLimit(() -> KeepalivedImporter.importFile(directory.resolve("0.conf"), "a")))
                 .isPresent();
     }
 }

@@ -53,10 +53,10 @@ class ImporterSyntaxTest {
     }
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private Path write(String name, String text) throws IOException {
-        Path file = folder.resolve(name);
+        Path file = directory.resolve(name);
         Files.createDirectories(file.getParent());
         return Files.writeString(file, text);
     }
@@ -340,7 +340,7 @@ class ImporterSyntaxTest {
 
         assertThat(instance.hooks().any())
                 .extracting(Hook::command)
-                .containsExactly(Command.of(folder.toAbsolutePath().normalize() + "/notify.sh", "cube01"));
+                .containsExactly(Command.of(directory.toAbsolutePath().normalize() + "/notify.sh", "cube01"));
         assertThat(instance.spec().authentication().toString()).doesNotContain("a#b!c");
         assertThat(importFile(INSTANCE.formatted("authentication {\nauth_type PASS\nauth_pass a${_HASH}b${_BANG}c\n}"))
                         .hocon())

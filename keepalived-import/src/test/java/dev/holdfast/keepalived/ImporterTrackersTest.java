@@ -71,7 +71,7 @@ class ImporterTrackersTest {
         assertThat(track.scripts()).containsExactly(new TrackerReference("b", 5, false));
         assertThat(track.interfaces()).isEmpty();
         assertThat(imported.warnings())
-                .filteredOn(warning -> warning.reason() == WarningReason.KEEPALIVED_MEANING)
+                .filteredOn(warning -> warning.reason() == WarningReason.KEEPALIVED_QUIRK)
                 .extracting(warning -> warning.position().line() + " "
                         + warning.text().replaceFirst(" cannot move 10.0.0.70 away from this host, .*", ""))
                 .containsExactly(
@@ -85,11 +85,11 @@ class ImporterTrackersTest {
 
     /** keepalived ignores such scripts. Tracking them would put all hosts with the same file into FAULT. */
     @Test
-    void ignoresScriptsThatThisHostCannotRun(@TempDir Path folder) throws Exception {
-        Path good = Files.writeString(folder.resolve("good"), "#!/bin/sh\n");
+    void ignoresScriptsThatThisHostCannotRun(@TempDir Path directory) throws Exception {
+        Path good = Files.writeString(directory.resolve("good"), "#!/bin/sh\n");
         Files.setPosixFilePermissions(good, PosixFilePermissions.fromString("rwxr-xr-x"));
-        Files.writeString(folder.resolve("plain"), "#!/bin/sh\n");
-        Path file = Files.writeString(folder.resolve("keepalived.conf"), """
+        Files.writeString(directory.resolve("plain"), "#!/bin/sh\n");
+        Path file = Files.writeString(directory.resolve("keepalived.conf"), """
                 vrrp_script good {
                   script "%1$s/good 1"
                   user root
@@ -126,7 +126,7 @@ class ImporterTrackersTest {
                     bare
                   }
                 }
-                """.formatted(folder));
+                """.formatted(directory));
 
         LoadedConfig loaded = ConfigLoader.loadKeepalived(file, KeepalivedImporter.defaultConfigId());
 

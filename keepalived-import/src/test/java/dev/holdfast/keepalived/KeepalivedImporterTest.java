@@ -293,7 +293,7 @@ class KeepalivedImporterTest {
 
         assertThat(loaded.warnings())
                 .extracting(ConfigWarning::reason)
-                .containsOnly(WarningReason.NOT_CARRIED_OVER, WarningReason.UNSUPPORTED_KEYWORD);
+                .containsOnly(WarningReason.NOT_CONVERTED, WarningReason.UNSUPPORTED_KEYWORD);
         assertThat(loaded.warnings())
                 .extracting(warning ->
                         warning.position().line() + " " + warning.key().orElseThrow())
@@ -322,18 +322,17 @@ class KeepalivedImporterTest {
     static Stream<Arguments> adjustedSettings() {
         return Stream.of(
                 arguments("mcast_src_ip 10.0.0.5,", WarningReason.TRAILING_COMMA),
-                arguments("priority 150,", WarningReason.KEEPALIVED_MEANING),
+                arguments("priority 150,", WarningReason.KEEPALIVED_QUIRK),
                 arguments("advert_int 0.4", WarningReason.ROUNDED),
                 arguments("priority 1\npriority 2", WarningReason.REPEATED),
                 arguments("notify /a\nnotify /b", WarningReason.REPEATED),
                 arguments("unicast_peer {\n}", WarningReason.NO_PEERS),
                 arguments("notify_master \"/a > /b\"", WarningReason.SHELL_SCRIPT),
-                arguments("authentication {\nauth_type PASS\nauth_pass 123456789\n}", WarningReason.PASSWORD_CUT),
-                arguments("authentication {\nauth_type AH\n}", WarningReason.KEEPALIVED_MEANING),
-                arguments("authentication {\nauth_type PASS\n}", WarningReason.KEEPALIVED_MEANING),
-                arguments("authentication {\nauth_pass 12345678\n}", WarningReason.KEEPALIVED_MEANING),
-                arguments(
-                        "version 3\nauthentication {\nauth_type PASS\nauth_pass 1\n}", WarningReason.NOT_CARRIED_OVER));
+                arguments("authentication {\nauth_type PASS\nauth_pass 123456789\n}", WarningReason.PASSWORD_TRUNCATED),
+                arguments("authentication {\nauth_type AH\n}", WarningReason.KEEPALIVED_QUIRK),
+                arguments("authentication {\nauth_type PASS\n}", WarningReason.KEEPALIVED_QUIRK),
+                arguments("authentication {\nauth_pass 12345678\n}", WarningReason.KEEPALIVED_QUIRK),
+                arguments("version 3\nauthentication {\nauth_type PASS\nauth_pass 1\n}", WarningReason.NOT_CONVERTED));
     }
 
     @ParameterizedTest

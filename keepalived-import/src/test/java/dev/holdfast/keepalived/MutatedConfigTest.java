@@ -82,9 +82,9 @@ class MutatedConfigTest {
         return LongStream.range(0, 20);
     }
 
-    private static List<String> readSamples(Path folder, String suffix) throws IOException {
+    private static List<String> readSamples(Path directory, String suffix) throws IOException {
         List<String> texts = new ArrayList<>();
-        try (var files = Files.list(folder)) {
+        try (var files = Files.list(directory)) {
             for (Path file :
                     files.filter(f -> f.toString().endsWith(suffix)).sorted().toList()) {
                 texts.add(Files.readString(file));

@@ -130,9 +130,9 @@ class ReferenceTest {
         for (var keyword : Keywords.all()) {
             if (keyword.block() == block) {
                 String outcome = switch (keyword.outcome()) {
-                    case CARRIED_OVER -> "supported";
-                    case IN_PART -> "partially supported";
-                    case LEFT_OUT -> "ignored";
+                    case SUPPORTED -> "supported";
+                    case PARTIALLY_SUPPORTED -> "partially supported";
+                    case IGNORED -> "ignored";
                     case REJECTED -> "rejected";
                 };
                 namesByHandling.merge(

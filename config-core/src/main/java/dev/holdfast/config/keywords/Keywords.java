@@ -47,9 +47,9 @@ public final class Keywords {
 
     /** What the importer does with a keyword. */
     public enum Outcome {
-        CARRIED_OVER,
-        IN_PART,
-        LEFT_OUT,
+        SUPPORTED,
+        PARTIALLY_SUPPORTED,
+        IGNORED,
         /** The keyword is an error, because ignoring it would change the failover. Its note names the replacement. */
         REJECTED
     }
@@ -126,7 +126,7 @@ public final class Keywords {
             "interfaces",
             "notification_email");
 
-    private static final List<Keyword> TABLE = table();
+    private static final List<Keyword> TABLE = buildTable();
     private static final Map<String, List<Keyword>> BY_NAME =
             TABLE.stream().collect(Collectors.groupingBy(Keyword::name));
     private static final Map<Block, List<String>> NAMES = TABLE.stream()
@@ -135,40 +135,40 @@ public final class Keywords {
 
     private Keywords() {}
 
-    private static List<Keyword> table() {
+    private static List<Keyword> buildTable() {
         List<Keyword> all = new ArrayList<>();
         INCLUDES.stream()
                 .sorted()
                 .forEach(name -> all.add(new Keyword(
                         TOP,
                         name,
-                        Outcome.CARRIED_OVER,
+                        Outcome.SUPPORTED,
                         "allowed in any block, and with glob patterns; errors show the included file and line")));
-        carried(all, TOP, "see below", "global_defs");
-        carried(all, TOP, "an entry in holdfast.vrrp.instances", "vrrp_instance");
-        carried(all, TOP, "an entry in holdfast.vrrp.scripts", "vrrp_script");
-        carried(all, TOP, "an entry in holdfast.vrrp.groups", "vrrp_sync_group");
+        supported(all, TOP, "see below", "global_defs");
+        supported(all, TOP, "an entry in holdfast.vrrp.instances", "vrrp_instance");
+        supported(all, TOP, "an entry in holdfast.vrrp.scripts", "vrrp_script");
+        supported(all, TOP, "an entry in holdfast.vrrp.groups", "vrrp_sync_group");
         rejected(all, TOP, INSTEAD_OF_FILE, "track_file", "vrrp_track_file");
         rejected(all, TOP, INSTEAD_OF_PROCESS, "vrrp_track_process");
-        leftOut(all, TOP, NO_BFD, "bfd_instance");
-        partlyCarried(all, TOP, "announce settings of the instances on the group's interfaces", "garp_group");
-        leftOut(all, TOP, NO_STATIC, "static_ipaddress", "static_routes", "static_rules", "track_group");
-        leftOut(all, TOP, INTERFACES, "linkbeat_use_polling", "linkbeat_interfaces");
-        carried(all, TOP, "interfaces, with down-delay and up-delay", "interface_up_down_delays");
-        leftOut(all, TOP, NAMESPACE, "net_namespace", "net_namespace_ipvs", "namespace_with_ipsets");
-        leftOut(all, TOP, SEVERAL, "instance", "use_pid_dir");
-        leftOut(all, TOP, "there is no child process", "child_wait_time");
-        leftOut(all, TOP, LVS, "virtual_server", "virtual_server_group", "SSL");
-        globals(all);
-        instance(all);
-        carried(
+        ignored(all, TOP, NO_BFD, "bfd_instance");
+        partiallySupported(all, TOP, "announce settings of the instances on the group's interfaces", "garp_group");
+        ignored(all, TOP, NO_STATIC, "static_ipaddress", "static_routes", "static_rules", "track_group");
+        ignored(all, TOP, INTERFACES, "linkbeat_use_polling", "linkbeat_interfaces");
+        supported(all, TOP, "interfaces, with down-delay and up-delay", "interface_up_down_delays");
+        ignored(all, TOP, NAMESPACE, "net_namespace", "net_namespace_ipvs", "namespace_with_ipsets");
+        ignored(all, TOP, SEVERAL, "instance", "use_pid_dir");
+        ignored(all, TOP, "there is no child process", "child_wait_time");
+        ignored(all, TOP, LVS, "virtual_server", "virtual_server_group", "SSL");
+        addGlobalKeywords(all);
+        addInstanceKeywords(all);
+        supported(
                 all,
                 AUTHENTICATION,
                 "type = pass; a file that uses AH is rejected, because two hosts would become MASTER",
                 "auth_type");
-        carried(all, AUTHENTICATION, "password; only the first eight bytes are used", "auth_pass");
-        carried(all, AUTH_HMAC, "keys, with file or secret", "key");
-        carried(
+        supported(all, AUTHENTICATION, "password; only the first eight bytes are used", "auth_pass");
+        supported(all, AUTH_HMAC, "keys, with file or secret", "key");
+        supported(
                 all,
                 AUTH_HMAC,
                 "same name, with hyphens instead of underscores",
@@ -176,29 +176,30 @@ public final class Keywords {
                 "time_window",
                 "anti_replay",
                 "mode");
-        carried(all, VRRP_SCRIPT, "command; it runs without a shell unless it contains shell syntax", "script");
-        carried(all, VRRP_SCRIPT, "same name", "interval", "timeout", "weight", "rise", "fall");
-        carried(all, VRRP_SCRIPT, "user", "user");
-        carried(all, VRRP_SCRIPT, "init = down", "init_fail");
-        group(all);
-        carried(all, GARP_GROUP, "announce.arp-interval, announce.na-interval", "garp_interval", "gna_interval");
-        carried(all, GARP_GROUP, "applies to the instances on that interface", "interface");
-        partlyCarried(
+        supported(all, VRRP_SCRIPT, "command; it runs without a shell unless it contains shell syntax", "script");
+        supported(all, VRRP_SCRIPT, "same name", "interval", "timeout", "weight", "rise", "fall");
+        supported(all, VRRP_SCRIPT, "user", "user");
+        supported(all, VRRP_SCRIPT, "init = down", "init_fail");
+        addSyncGroupKeywords(all);
+        supported(all, GARP_GROUP, "announce.arp-interval, announce.na-interval", "garp_interval", "gna_interval");
+        supported(all, GARP_GROUP, "applies to the instances on that interface", "interface");
+        partiallySupported(
                 all,
                 GARP_GROUP,
                 "applies to the instances on those interfaces; the intervals apply to each interface separately",
                 "interfaces");
-        leftOut(all, TRACK_GROUP, NO_STATIC, "group");
+        ignored(all, TRACK_GROUP, NO_STATIC, "group");
         return List.copyOf(all);
     }
 
-    private static void group(List<Keyword> all) {
-        carried(all, VRRP_SYNC_GROUP, "members", "group");
-        carried(all, VRRP_SYNC_GROUP, "track.scripts, with weight and reverse", "track_script");
-        carried(all, VRRP_SYNC_GROUP, "track.interfaces, with weight and reverse", "track_interface");
-        carried(all, VRRP_SYNC_GROUP, HOOKS, "notify", "notify_master", "notify_backup", "notify_fault", "notify_stop");
-        leftOut(all, VRRP_SYNC_GROUP, NO_FIFO, "notify_priority_changes");
-        carried(
+    private static void addSyncGroupKeywords(List<Keyword> all) {
+        supported(all, VRRP_SYNC_GROUP, "members", "group");
+        supported(all, VRRP_SYNC_GROUP, "track.scripts, with weight and reverse", "track_script");
+        supported(all, VRRP_SYNC_GROUP, "track.interfaces, with weight and reverse", "track_interface");
+        supported(
+                all, VRRP_SYNC_GROUP, HOOKS, "notify", "notify_master", "notify_backup", "notify_fault", "notify_stop");
+        ignored(all, VRRP_SYNC_GROUP, NO_FIFO, "notify_priority_changes");
+        supported(
                 all,
                 VRRP_SYNC_GROUP,
                 "without this keyword, the members ignore scripts that have a weight",
@@ -206,41 +207,41 @@ public final class Keywords {
                 "global_tracking");
         rejected(all, VRRP_SYNC_GROUP, INSTEAD_OF_FILE, "track_file");
         rejected(all, VRRP_SYNC_GROUP, INSTEAD_OF_PROCESS, "track_process");
-        leftOut(all, VRRP_SYNC_GROUP, NO_BFD, "track_bfd");
-        leftOut(all, VRRP_SYNC_GROUP, "removing a group runs its stop hook", "notify_deleted");
-        leftOut(all, VRRP_SYNC_GROUP, NO_MAIL, "smtp_alert");
+        ignored(all, VRRP_SYNC_GROUP, NO_BFD, "track_bfd");
+        ignored(all, VRRP_SYNC_GROUP, "removing a group runs its stop hook", "notify_deleted");
+        ignored(all, VRRP_SYNC_GROUP, NO_MAIL, "smtp_alert");
     }
 
-    private static void globals(List<Keyword> all) {
-        carried(all, GLOBAL_DEFS, "version", "vrrp_version");
-        partlyCarried(
+    private static void addGlobalKeywords(List<Keyword> all) {
+        supported(all, GLOBAL_DEFS, "version", "vrrp_version");
+        partiallySupported(
                 all,
                 GLOBAL_DEFS,
                 "converted to a comment, because it is often the same on all hosts; set holdfast.node to name a host",
                 "router_id");
-        carried(
+        supported(
                 all,
                 GLOBAL_DEFS,
                 "user of all scripts and hooks; the default is keepalived_script, if that user exists",
                 "script_user");
-        announcements(all, GLOBAL_DEFS, "vrrp_");
-        carried(all, GLOBAL_DEFS, "announce.arp-interval", "vrrp_garp_interval");
-        carried(all, GLOBAL_DEFS, "announce.na-interval", "vrrp_gna_interval");
-        carried(all, GLOBAL_DEFS, "announce { repeat = 1, delay = 0s, refresh = 0s }", "vrrp_min_garp");
-        partlyCarried(all, GLOBAL_DEFS, EXTRA_IF, "vrrp_garp_extra_if", "vrrp_vmac_garp_intvl");
-        carried(all, GLOBAL_DEFS, SAME_WITHOUT_PREFIX, "vrrp_lower_prio_no_advert", "vrrp_higher_prio_send_advert");
-        carried(all, GLOBAL_DEFS, "multicast.group", "vrrp_mcast_group4", "vrrp_mcast_group6");
-        carried(all, GLOBAL_DEFS, SAME_WITHOUT_PREFIX, "vrrp_skip_check_adv_addr");
-        carried(all, GLOBAL_DEFS, PEERS_ONLY, "vrrp_check_unicast_src");
-        partlyCarried(all, GLOBAL_DEFS, STRICT, "vrrp_strict");
-        carried(all, GLOBAL_DEFS, "down-timer-adverts", "vrrp_down_timer_adverts");
-        leftOut(
+        addGarpKeywords(all, GLOBAL_DEFS, "vrrp_");
+        supported(all, GLOBAL_DEFS, "announce.arp-interval", "vrrp_garp_interval");
+        supported(all, GLOBAL_DEFS, "announce.na-interval", "vrrp_gna_interval");
+        supported(all, GLOBAL_DEFS, "announce { repeat = 1, delay = 0s, refresh = 0s }", "vrrp_min_garp");
+        partiallySupported(all, GLOBAL_DEFS, EXTRA_IF, "vrrp_garp_extra_if", "vrrp_vmac_garp_intvl");
+        supported(all, GLOBAL_DEFS, SAME_WITHOUT_PREFIX, "vrrp_lower_prio_no_advert", "vrrp_higher_prio_send_advert");
+        supported(all, GLOBAL_DEFS, "multicast.group", "vrrp_mcast_group4", "vrrp_mcast_group6");
+        supported(all, GLOBAL_DEFS, SAME_WITHOUT_PREFIX, "vrrp_skip_check_adv_addr");
+        supported(all, GLOBAL_DEFS, PEERS_ONLY, "vrrp_check_unicast_src");
+        partiallySupported(all, GLOBAL_DEFS, STRICT, "vrrp_strict");
+        supported(all, GLOBAL_DEFS, "down-timer-adverts", "vrrp_down_timer_adverts");
+        ignored(
                 all,
                 GLOBAL_DEFS,
                 "advertisements from a second address owner are handled as specified in RFC 9568",
                 "vrrp_owner_ignore_adverts");
-        carried(all, GLOBAL_DEFS, SAME, "v3_checksum_as_v2");
-        leftOut(
+        supported(all, GLOBAL_DEFS, SAME, "v3_checksum_as_v2");
+        ignored(
                 all,
                 GLOBAL_DEFS,
                 NO_FIREWALL,
@@ -250,7 +251,7 @@ public final class Keywords {
                 "nftables_priority",
                 "nftables_ifindex",
                 "nftables_counters");
-        leftOut(
+        ignored(
                 all,
                 GLOBAL_DEFS,
                 SCHEDULING,
@@ -262,18 +263,18 @@ public final class Keywords {
                 "vrrp_rlimit_rtime",
                 "max_auto_priority",
                 "min_auto_priority_delay");
-        leftOut(
+        ignored(
                 all,
                 GLOBAL_DEFS,
                 "files that scripts create are private by default; to change that, set UMask= with systemctl edit"
                         + " holdfast",
                 "umask");
-        leftOut(
+        ignored(
                 all,
                 GLOBAL_DEFS,
                 "a script always has the supplementary groups of its user",
                 "set_supplementary_groups");
-        leftOut(
+        ignored(
                 all,
                 GLOBAL_DEFS,
                 ONE_PROCESS,
@@ -283,7 +284,7 @@ public final class Keywords {
                 "checker_process_name",
                 "lvs_process_name",
                 "bfd_process_name");
-        leftOut(
+        ignored(
                 all,
                 GLOBAL_DEFS,
                 NO_MAIL,
@@ -298,15 +299,15 @@ public final class Keywords {
                 "no_email_faults",
                 "no_checker_emails");
         rejected(all, GLOBAL_DEFS, INSTEAD_OF_FIFO, "notify_fifo", "vrrp_notify_fifo");
-        leftOut(
+        ignored(
                 all,
                 GLOBAL_DEFS,
                 NO_FIFO,
                 "notify_fifo_script",
                 "vrrp_notify_fifo_script",
                 "fifo_write_vrrp_states_on_reload");
-        leftOut(all, GLOBAL_DEFS, LVS, "lvs_notify_fifo", "lvs_notify_fifo_script");
-        leftOut(
+        ignored(all, GLOBAL_DEFS, LVS, "lvs_notify_fifo", "lvs_notify_fifo_script");
+        ignored(
                 all,
                 GLOBAL_DEFS,
                 NO_SNMP,
@@ -323,7 +324,7 @@ public final class Keywords {
                 "enable_dbus",
                 "dbus_service_name",
                 "dbus_no_interface_name");
-        leftOut(
+        ignored(
                 all,
                 GLOBAL_DEFS,
                 "run them from the systemd unit (ExecStartPre=, ExecStopPost=)",
@@ -331,18 +332,18 @@ public final class Keywords {
                 "startup_script_timeout",
                 "shutdown_script",
                 "shutdown_script_timeout");
-        leftOut(all, GLOBAL_DEFS, "always on: an instance waits in FAULT for its interface", "dynamic_interfaces");
-        leftOut(all, GLOBAL_DEFS, "each instance must specify its interface", "default_interface");
-        carried(all, GLOBAL_DEFS, "the prefix of `virtual-mac.name`", "vmac_prefix");
-        leftOut(all, GLOBAL_DEFS, NO_VMAC_ADDR, "vmac_addr_prefix");
-        leftOut(
+        ignored(all, GLOBAL_DEFS, "always on: an instance waits in FAULT for its interface", "dynamic_interfaces");
+        ignored(all, GLOBAL_DEFS, "each instance must specify its interface", "default_interface");
+        supported(all, GLOBAL_DEFS, "the prefix of `virtual-mac.name`", "vmac_prefix");
+        ignored(all, GLOBAL_DEFS, NO_VMAC_ADDR, "vmac_addr_prefix");
+        ignored(
                 all,
                 GLOBAL_DEFS,
                 "a virtual MAC interface joins no multicast group, so it sends no IGMP",
                 "disable_local_igmp");
-        carried(all, GLOBAL_DEFS, "script-writers = root", "enable_script_security");
-        leftOut(all, GLOBAL_DEFS, "paths are always used as written", "use_symlink_paths");
-        leftOut(
+        supported(all, GLOBAL_DEFS, "script-writers = root", "enable_script_security");
+        ignored(all, GLOBAL_DEFS, "paths are always used as written", "use_symlink_paths");
+        ignored(
                 all,
                 GLOBAL_DEFS,
                 BUFFERS,
@@ -354,14 +355,14 @@ public final class Keywords {
                 "process_monitor_rcv_bufs_force",
                 "vrrp_rx_bufs_policy",
                 "vrrp_rx_bufs_multiplier");
-        leftOut(all, GLOBAL_DEFS, NO_FIFO, "vrrp_notify_priority_changes");
-        carried(all, GLOBAL_DEFS, "startup-delay", "vrrp_startup_delay");
-        leftOut(all, GLOBAL_DEFS, "startup-delay counts from the agent's start", "vrrp_delay_after_boot");
-        leftOut(all, GLOBAL_DEFS, "advertisements for other virtual routers are not logged", "log_unknown_vrids");
-        leftOut(all, GLOBAL_DEFS, "the hostname is used as the seed", "random_seed");
-        leftOut(all, GLOBAL_DEFS, RELOAD, "reload_check_config", "reload_time_file", "reload_repeat", "reload_file");
-        leftOut(all, GLOBAL_DEFS, "a missing file is a warning; use includea to make it an error", "include_check");
-        leftOut(
+        ignored(all, GLOBAL_DEFS, NO_FIFO, "vrrp_notify_priority_changes");
+        supported(all, GLOBAL_DEFS, "startup-delay", "vrrp_startup_delay");
+        ignored(all, GLOBAL_DEFS, "startup-delay counts from the agent's start", "vrrp_delay_after_boot");
+        ignored(all, GLOBAL_DEFS, "advertisements for other virtual routers are not logged", "log_unknown_vrids");
+        ignored(all, GLOBAL_DEFS, "the hostname is used as the seed", "random_seed");
+        ignored(all, GLOBAL_DEFS, RELOAD, "reload_check_config", "reload_time_file", "reload_repeat", "reload_file");
+        ignored(all, GLOBAL_DEFS, "a missing file is a warning; use includea to make it an error", "include_check");
+        ignored(
                 all,
                 GLOBAL_DEFS,
                 DUMPS,
@@ -372,8 +373,8 @@ public final class Keywords {
                 "state_dump_file",
                 "stats_dump_file",
                 "json_dump_file");
-        leftOut(all, GLOBAL_DEFS, NO_TABLE_NAMES, "iproute_usr_dir", "iproute_etc_dir");
-        leftOut(
+        ignored(all, GLOBAL_DEFS, NO_TABLE_NAMES, "iproute_usr_dir", "iproute_etc_dir");
+        ignored(
                 all,
                 GLOBAL_DEFS,
                 LVS,
@@ -397,7 +398,7 @@ public final class Keywords {
                 "lvs_netlink_monitor_rcv_bufs",
                 "lvs_netlink_monitor_rcv_bufs_force",
                 "rs_init_notifies");
-        leftOut(
+        ignored(
                 all,
                 GLOBAL_DEFS,
                 NO_BFD,
@@ -409,9 +410,9 @@ public final class Keywords {
                 "bfd_rlimit_rtime");
     }
 
-    private static void instance(List<Keyword> all) {
-        carried(all, VRRP_INSTANCE, "initial-state", "state");
-        carried(
+    private static void addInstanceKeywords(List<Keyword> all) {
+        supported(all, VRRP_INSTANCE, "initial-state", "state");
+        supported(
                 all,
                 VRRP_INSTANCE,
                 "same name, with hyphens instead of underscores",
@@ -419,131 +420,131 @@ public final class Keywords {
                 "virtual_router_id",
                 "priority",
                 "version");
-        carried(all, VRRP_INSTANCE, "advert-interval, rounded to the resolution of the VRRP version", "advert_int");
-        carried(all, VRRP_INSTANCE, "preempt", "preempt", "nopreempt");
-        carried(all, VRRP_INSTANCE, "preempt-delay", "preempt_delay");
-        partlyCarried(
+        supported(all, VRRP_INSTANCE, "advert-interval, rounded to the resolution of the VRRP version", "advert_int");
+        supported(all, VRRP_INSTANCE, "preempt", "preempt", "nopreempt");
+        supported(all, VRRP_INSTANCE, "preempt-delay", "preempt_delay");
+        partiallySupported(
                 all,
                 VRRP_INSTANCE,
                 "addresses, with dev, label, scope, brd, noprefixroute, preferred_lft 0 or forever, and no_track with dev; "
                         + "-nodad is always on; peer, home, mngtmpaddr and autojoin are not supported",
                 "virtual_ipaddress");
-        partlyCarried(
+        partiallySupported(
                 all,
                 VRRP_INSTANCE,
                 "excluded-addresses, with the same options as virtual_ipaddress",
                 "virtual_ipaddress_excluded");
-        carried(
+        supported(
                 all,
                 VRRP_INSTANCE,
                 "unicast.source, or multicast.source if there is no unicast_peer",
                 "unicast_src_ip");
-        carried(
+        supported(
                 all,
                 VRRP_INSTANCE,
                 "unicast.peers, with min-ttl and max-ttl; without them, any TTL is accepted; if no peer is usable,"
                         + " the instance uses multicast",
                 "unicast_peer");
-        carried(all, VRRP_INSTANCE, "authentication", "authentication");
-        carried(all, VRRP_INSTANCE, "track.scripts, with weight and reverse", "track_script");
-        carried(all, VRRP_INSTANCE, "track.interfaces, with weight and reverse", "track_interface");
-        carried(all, VRRP_INSTANCE, HOOKS, "notify", "notify_master", "notify_backup", "notify_fault", "notify_stop");
-        leftOut(all, VRRP_INSTANCE, "removing an instance runs its stop hook", "notify_deleted");
-        carried(all, VRRP_INSTANCE, SAME, "lower_prio_no_advert", "higher_prio_send_advert", "skip_check_adv_addr");
-        carried(
+        supported(all, VRRP_INSTANCE, "authentication", "authentication");
+        supported(all, VRRP_INSTANCE, "track.scripts, with weight and reverse", "track_script");
+        supported(all, VRRP_INSTANCE, "track.interfaces, with weight and reverse", "track_interface");
+        supported(all, VRRP_INSTANCE, HOOKS, "notify", "notify_master", "notify_backup", "notify_fault", "notify_stop");
+        ignored(all, VRRP_INSTANCE, "removing an instance runs its stop hook", "notify_deleted");
+        supported(all, VRRP_INSTANCE, SAME, "lower_prio_no_advert", "higher_prio_send_advert", "skip_check_adv_addr");
+        supported(
                 all,
                 VRRP_INSTANCE,
                 "notify.rival-gone; it runs once, when the other MASTER has stepped down",
                 "notify_master_rx_lower_pri");
-        leftOut(all, VRRP_INSTANCE, NO_FIFO, "notify_priority_changes");
-        leftOut(all, VRRP_INSTANCE, NO_MAIL, "smtp_alert");
-        carried(all, VRRP_INSTANCE, "authentication with type = hmac", "auth_hmac");
+        ignored(all, VRRP_INSTANCE, NO_FIFO, "notify_priority_changes");
+        ignored(all, VRRP_INSTANCE, NO_MAIL, "smtp_alert");
+        supported(all, VRRP_INSTANCE, "authentication with type = hmac", "auth_hmac");
         rejected(all, VRRP_INSTANCE, INSTEAD_OF_FILE, "track_file");
         rejected(all, VRRP_INSTANCE, INSTEAD_OF_PROCESS, "track_process");
-        leftOut(all, VRRP_INSTANCE, NO_BFD, "track_bfd");
-        leftOut(
+        ignored(all, VRRP_INSTANCE, NO_BFD, "track_bfd");
+        ignored(
                 all,
                 VRRP_INSTANCE,
                 "always on: an instance is in FAULT while its link is down or its source address is gone",
                 "track_src_ip");
-        carried(
+        supported(
                 all,
                 VRRP_INSTANCE,
                 "the file is rejected if it has no usable peer, because keepalived would never own the VIPs in"
                         + " that case",
                 "unicast_fault_no_peer");
-        carried(all, VRRP_INSTANCE, "track-interface = false", "dont_track_primary");
-        partlyCarried(
+        supported(all, VRRP_INSTANCE, "track-interface = false", "dont_track_primary");
+        partiallySupported(
                 all,
                 VRRP_INSTANCE,
                 "`virtual-mac`, with its name and MAC; netlink_notify_msg is not needed, and interface groups are not"
                         + " supported",
                 "use_vmac");
-        carried(all, VRRP_INSTANCE, "`virtual-mac.transmit = base`", "vmac_xmit_base");
-        leftOut(all, VRRP_INSTANCE, NO_VMAC_ADDR, "use_vmac_addr");
-        leftOut(
+        supported(all, VRRP_INSTANCE, "`virtual-mac.transmit = base`", "vmac_xmit_base");
+        ignored(all, VRRP_INSTANCE, NO_VMAC_ADDR, "use_vmac_addr");
+        ignored(
                 all,
                 VRRP_INSTANCE,
                 "an ipvlan shares its parent's MAC address, so adding the VIP to the parent interface has the"
                         + " same effect",
                 "use_ipvlan");
-        leftOut(all, VRRP_INSTANCE, "specifying the interface is sufficient", "vrf");
-        carried(all, VRRP_INSTANCE, "multicast.source", "mcast_src_ip");
-        carried(all, VRRP_INSTANCE, "multicast.group", "mcast_dst_ip");
-        carried(all, VRRP_INSTANCE, "unicast.ttl", "unicast_ttl");
-        carried(all, VRRP_INSTANCE, PEERS_ONLY, "check_unicast_src");
-        carried(all, VRRP_INSTANCE, "unicast.old-checksum", "old_unicast_checksum");
-        carried(all, VRRP_INSTANCE, SAME, "v3_checksum_as_v2");
-        leftOut(all, VRRP_INSTANCE, "the first VIP determines the address family", "native_ipv6");
-        leftOut(
+        ignored(all, VRRP_INSTANCE, "specifying the interface is sufficient", "vrf");
+        supported(all, VRRP_INSTANCE, "multicast.source", "mcast_src_ip");
+        supported(all, VRRP_INSTANCE, "multicast.group", "mcast_dst_ip");
+        supported(all, VRRP_INSTANCE, "unicast.ttl", "unicast_ttl");
+        supported(all, VRRP_INSTANCE, PEERS_ONLY, "check_unicast_src");
+        supported(all, VRRP_INSTANCE, "unicast.old-checksum", "old_unicast_checksum");
+        supported(all, VRRP_INSTANCE, SAME, "v3_checksum_as_v2");
+        ignored(all, VRRP_INSTANCE, "the first VIP determines the address family", "native_ipv6");
+        ignored(
                 all,
                 VRRP_INSTANCE,
                 "VRRPv2 always allows an instance without a VIP, and VRRPv3 always requires one",
                 "no_virtual_ipaddress");
-        carried(all, VRRP_INSTANCE, "promote-secondaries", "promote_secondaries");
-        leftOut(all, VRRP_INSTANCE, INTERFACES, "linkbeat_use_polling");
+        supported(all, VRRP_INSTANCE, "promote-secondaries", "promote_secondaries");
+        ignored(all, VRRP_INSTANCE, INTERFACES, "linkbeat_use_polling");
         rejected(all, VRRP_INSTANCE, INSTEAD_OF_ROUTES, "virtual_routes");
         rejected(all, VRRP_INSTANCE, INSTEAD_OF_RULES, "virtual_rules");
-        leftOut(
+        ignored(
                 all,
                 VRRP_INSTANCE,
                 "the MASTER always accepts traffic for its VIPs, and no firewall rules are created",
                 "accept",
                 "no_accept");
-        partlyCarried(all, VRRP_INSTANCE, STRICT, "strict_mode");
-        leftOut(all, VRRP_INSTANCE, "all instances use the same log level", "debug");
-        leftOut(all, VRRP_INSTANCE, LVS, "lvs_sync_daemon_interface");
-        announcements(all, VRRP_INSTANCE, "");
-        partlyCarried(all, VRRP_INSTANCE, EXTRA_IF, "garp_extra_if", "vmac_garp_intvl");
-        carried(all, VRRP_INSTANCE, "down-timer-adverts", "down_timer_adverts");
-        leftOut(all, VRRP_INSTANCE, FIXED_TIMERS, "timer_expired_backup", "thread_timer_expired");
-        leftOut(
+        partiallySupported(all, VRRP_INSTANCE, STRICT, "strict_mode");
+        ignored(all, VRRP_INSTANCE, "all instances use the same log level", "debug");
+        ignored(all, VRRP_INSTANCE, LVS, "lvs_sync_daemon_interface");
+        addGarpKeywords(all, VRRP_INSTANCE, "");
+        partiallySupported(all, VRRP_INSTANCE, EXTRA_IF, "garp_extra_if", "vmac_garp_intvl");
+        supported(all, VRRP_INSTANCE, "down-timer-adverts", "down_timer_adverts");
+        ignored(all, VRRP_INSTANCE, FIXED_TIMERS, "timer_expired_backup", "thread_timer_expired");
+        ignored(
                 all,
                 VRRP_INSTANCE,
                 "advertisements from a second address owner are handled as specified in RFC 9568",
                 "owner_ignore_adverts");
-        leftOut(all, VRRP_INSTANCE, BUFFERS, "kernel_rx_buf_size");
+        ignored(all, VRRP_INSTANCE, BUFFERS, "kernel_rx_buf_size");
     }
 
-    private static void announcements(List<Keyword> all, Block block, String prefix) {
-        carried(all, block, "announce.repeat", prefix + "garp_master_repeat");
-        carried(all, block, "announce.delay", prefix + "garp_master_delay");
-        carried(all, block, "announce.refresh; the default is 1 s", prefix + "garp_master_refresh");
-        carried(all, block, "announce.refresh-repeat", prefix + "garp_master_refresh_repeat");
-        carried(all, block, "announce.lower-priority-repeat", prefix + "garp_lower_prio_repeat");
-        carried(all, block, "announce.lower-priority-delay", prefix + "garp_lower_prio_delay");
+    private static void addGarpKeywords(List<Keyword> all, Block block, String prefix) {
+        supported(all, block, "announce.repeat", prefix + "garp_master_repeat");
+        supported(all, block, "announce.delay", prefix + "garp_master_delay");
+        supported(all, block, "announce.refresh; the default is 1 s", prefix + "garp_master_refresh");
+        supported(all, block, "announce.refresh-repeat", prefix + "garp_master_refresh_repeat");
+        supported(all, block, "announce.lower-priority-repeat", prefix + "garp_lower_prio_repeat");
+        supported(all, block, "announce.lower-priority-delay", prefix + "garp_lower_prio_delay");
     }
 
-    private static void carried(List<Keyword> all, Block block, String note, String... names) {
-        add(all, block, Outcome.CARRIED_OVER, note, names);
+    private static void supported(List<Keyword> all, Block block, String note, String... names) {
+        add(all, block, Outcome.SUPPORTED, note, names);
     }
 
-    private static void partlyCarried(List<Keyword> all, Block block, String note, String... names) {
-        add(all, block, Outcome.IN_PART, note, names);
+    private static void partiallySupported(List<Keyword> all, Block block, String note, String... names) {
+        add(all, block, Outcome.PARTIALLY_SUPPORTED, note, names);
     }
 
-    private static void leftOut(List<Keyword> all, Block block, String note, String... names) {
-        add(all, block, Outcome.LEFT_OUT, note, names);
+    private static void ignored(List<Keyword> all, Block block, String note, String... names) {
+        add(all, block, Outcome.IGNORED, note, names);
     }
 
     private static void rejected(List<Keyword> all, Block block, String replacement, String... names) {
@@ -598,7 +599,7 @@ public final class Keywords {
     /** Returns the warning text for a keyword that was not converted. */
     public static String explain(Block block, String name) {
         Optional<Keyword> known = find(block, name);
-        if (known.isPresent() && known.get().outcome() == Outcome.LEFT_OUT) {
+        if (known.isPresent() && known.get().outcome() == Outcome.IGNORED) {
             return "is ignored: " + known.get().note();
         }
         if (isKnown(name)) {

@@ -114,7 +114,7 @@ final class AuthenticationReader {
         section.requirePresent("password", ACCEPTED_PASSWORD);
         password.filter(text -> text.getBytes(StandardCharsets.UTF_8).length > Authentication.Pass.LENGTH)
                 .ifPresent(_ -> report.addWarning(
-                        WarningReason.PASSWORD_CUT,
+                        WarningReason.PASSWORD_TRUNCATED,
                         section.path("password"),
                         "only the first " + Authentication.Pass.LENGTH
                                 + " bytes of the password are used, as in keepalived"));

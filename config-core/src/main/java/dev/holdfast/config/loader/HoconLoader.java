@@ -115,8 +115,8 @@ public final class HoconLoader {
         return load(name, text, Optional.empty());
     }
 
-    private LoadedConfig load(String name, String text, Optional<Path> folder) throws ConfigException {
-        ConfigObject root = parse(name, text, HoconIncluder.of(name, folder), ConfigResolveOptions.defaults());
+    private LoadedConfig load(String name, String text, Optional<Path> directory) throws ConfigException {
+        ConfigObject root = parse(name, text, HoconIncluder.of(name, directory), ConfigResolveOptions.defaults());
         ConfigReport report = new ConfigReport(name);
         HoconSection top = HoconSection.root(report, root);
         top.requirePresent("holdfast", "all keys inside holdfast { ... }; run holdfast init to create a configuration");

@@ -65,13 +65,13 @@ final class InstanceReader {
     private final TrackerReader trackerReader;
     private final Set<IpAddress> virtualAddresses = new LinkedHashSet<>();
     private final Map<LinkAddress, String> ownerByAddress = new HashMap<>();
-    private final Map<Router, List<RouterUser>> routers = new HashMap<>();
+    private final Map<RouterIdentity, List<RouterUser>> routers = new HashMap<>();
     private final TransportReader transportReader;
     private final ProtocolOptionsReader protocolReader;
     private final VirtualMacReader virtualMacReader;
 
     /** The identity of a virtual router (RFC 9568 section 5.2.3). */
-    private record Router(String interfaceName, int virtualRouterId, IpFamily family) {}
+    private record RouterIdentity(String interfaceName, int virtualRouterId, IpFamily family) {}
 
     /** An instance that uses a router identity. Several may share one if their unicast peers differ. */
     private record RouterUser(String name, Transport transport) {}
@@ -160,7 +160,7 @@ final class InstanceReader {
         section.rejectUnknownKeys();
 
         List<RouterUser> routerUsers = routers.computeIfAbsent(
-                new Router(interfaceName, virtualRouterId, spec.family()), _ -> new ArrayList<>());
+                new RouterIdentity(interfaceName, virtualRouterId, spec.family()), _ -> new ArrayList<>());
         if (validInterface.isPresent() && virtualRouterId > 0) {
             checkRouterIdIsFree(section, spec, routerUsers);
         }

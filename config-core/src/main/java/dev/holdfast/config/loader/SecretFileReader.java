@@ -159,13 +159,13 @@ final class SecretFileReader {
     }
 
     private String readCredential(String name) throws UnreadableException {
-        String folder = environment.get(CREDENTIALS_DIRECTORY);
+        String directory = environment.get(CREDENTIALS_DIRECTORY);
 
-        if (folder == null) {
+        if (directory == null) {
             throw UnreadableException.inaccessible(ACCEPTED_CREDENTIAL);
         }
         // Do not check permissions: systemd sets them, and may let the service's group read the file.
-        return readStripped(Path.of(folder).resolve(name), ACCEPTED_CREDENTIAL);
+        return readStripped(Path.of(directory).resolve(name), ACCEPTED_CREDENTIAL);
     }
 
     private static String readStripped(Path file, String accepted) throws UnreadableException {

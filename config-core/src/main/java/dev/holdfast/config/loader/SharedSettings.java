@@ -156,9 +156,9 @@ public final class SharedSettings {
         return new SharedSettings(remaining);
     }
 
-    private static Config parse(String text, Optional<Path> folder, ConfigResolveOptions resolving)
+    private static Config parse(String text, Optional<Path> directory, ConfigResolveOptions resolving)
             throws ConfigException {
-        return HoconLoader.parse(SOURCE_NAME, text, HoconIncluder.of(SOURCE_NAME, folder), resolving)
+        return HoconLoader.parse(SOURCE_NAME, text, HoconIncluder.of(SOURCE_NAME, directory), resolving)
                 .toConfig()
                 .getConfig("holdfast");
     }

@@ -33,7 +33,7 @@ public record ConfigFault(
 
     /** Returns the file, the line and the key. Only these may leave the host, because any value may hold a password. */
     public String location() {
-        return position.with(key.filter(_ -> reason != FaultReason.UNKNOWN_KEY && reason != FaultReason.SYNTAX));
+        return position.withKey(key.filter(_ -> reason != FaultReason.UNKNOWN_KEY && reason != FaultReason.SYNTAX));
     }
 
     @Override

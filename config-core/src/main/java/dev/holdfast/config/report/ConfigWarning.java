@@ -39,7 +39,7 @@ public record ConfigWarning(WarningReason reason, Position position, Optional<St
     /** The kind of a warning. */
     public enum WarningReason {
         /** A password is longer than the eight bytes that fit into a VRRP packet. */
-        PASSWORD_CUT,
+        PASSWORD_TRUNCATED,
         /** An instance that never preempts can't start as MASTER; it starts as BACKUP. */
         MASTER_WITHOUT_PREEMPT,
         /** The {@code priorities} map has no entry for this host. */
@@ -60,7 +60,7 @@ public record ConfigWarning(WarningReason reason, Position position, Optional<St
         /** A check that no instance tracks is never evaluated. */
         UNUSED_TRACKER,
         /** A line or an option of a keepalived.conf is dropped, for example because it is unknown or misplaced. */
-        NOT_CARRIED_OVER,
+        NOT_CONVERTED,
         /** A valid keyword of a keepalived.conf belongs to a feature that Holdfast does not have. */
         UNSUPPORTED_KEYWORD,
         /** An {@code include} in a keepalived.conf matches no file, or an executable file. */
@@ -72,7 +72,7 @@ public record ConfigWarning(WarningReason reason, Position position, Optional<St
         /** A keyword of a keepalived.conf, or an address, is given twice. */
         REPEATED,
         /** A line of a keepalived.conf has a surprising effect in keepalived, which Holdfast reproduces. */
-        KEEPALIVED_MEANING,
+        KEEPALIVED_QUIRK,
         /** A command in a keepalived.conf contains shell operators, so it is run by a shell. */
         SHELL_SCRIPT,
         /** This host has no such network interface at the moment. */

@@ -23,7 +23,7 @@ public record Position(String file, int line) implements Comparable<Position> {
     }
 
     /** Appends the key, as far as it consists of plain names. The rest may be a value that has ended up in its place. */
-    public String with(Optional<String> key) {
+    public String withKey(Optional<String> key) {
         return this
                 + key.map(name -> ", " + name.replaceFirst("(?s)\\.?[^\\w.\\[\\]-].*", ""))
                         .orElse("");

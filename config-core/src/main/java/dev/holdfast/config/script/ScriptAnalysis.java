@@ -156,7 +156,8 @@ public final class ScriptAnalysis {
         String word = statement.words().getFirst();
         return word.matches("[\\w./-]+")
                 && Stream.of(UnsafeScriptPath.SEARCH_PATH.split(":"))
-                        .anyMatch(folder -> Files.isRegularFile(Path.of(folder).resolve(word)));
+                        .anyMatch(directory ->
+                                Files.isRegularFile(Path.of(directory).resolve(word)));
     }
 
     /** Returns how the script controls or queries keepalived, by location. */

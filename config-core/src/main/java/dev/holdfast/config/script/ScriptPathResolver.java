@@ -25,26 +25,26 @@ final class ScriptPathResolver {
      * The directories against which relative paths are resolved: those of the scripts, and the targets of
      * {@code cd}.
      */
-    private final Set<Path> folders = new LinkedHashSet<>(List.of(Path.of("/")));
+    private final Set<Path> directories = new LinkedHashSet<>(List.of(Path.of("/")));
 
     void addDirectoryOf(Path script) {
-        folders.add(script.resolveSibling(""));
+        directories.add(script.resolveSibling(""));
     }
 
     /** Returns whether the number of directories is still below its limit. */
     boolean canAddDirectory() {
-        return folders.size() < MAX_DIRECTORIES;
+        return directories.size() < MAX_DIRECTORIES;
     }
 
     /** Adds the existing directories that the argument of a {@code cd} command may refer to. */
     void addWorkingDirectory(String word) {
-        folders.addAll(
+        directories.addAll(
                 resolve(word, /* isProgram= */ false).filter(Files::isDirectory).toList());
     }
 
     /**
      * Returns the paths that a word may refer to. An unknown prefix, as in {@code $(dirname $0)/heal.sh}, is tried
-     * with each of {@link #folders}. Other unknown parts of a program's path are treated as wildcards.
+     * with each of {@link #directories}. Other unknown parts of a program's path are treated as wildcards.
      *
      * @param isProgram whether the word is a command's program rather than an argument
      */
@@ -55,7 +55,7 @@ final class ScriptPathResolver {
         try {
             Path relative = Path.of(word.contains("/") ? name.replace('$', '*') : name);
             return listBaseDirectories(word, isProgram)
-                    .map(folder -> folder.resolve(relative).normalize())
+                    .map(directory -> directory.resolve(relative).normalize())
                     .distinct()
                     .flatMap(path -> allowsGlob && path.toString().contains("*") ? expandGlob(path) : Stream.of(path));
         } catch (InvalidPathException e) {
@@ -64,17 +64,17 @@ final class ScriptPathResolver {
     }
 
     private Stream<Path> listBaseDirectories(String word, boolean isProgram) {
-        Stream<Path> scriptDirectories = List.copyOf(folders).stream();
+        Stream<Path> scriptDirectories = List.copyOf(directories).stream();
         if (word.contains("/")) {
             return scriptDirectories;
         }
         // Arguments are searched only among the locally installed programs.
         Stream<Path> searchPath = Stream.of(UnsafeScriptPath.SEARCH_PATH.split(":"))
-                .filter(folder -> isProgram || folder.startsWith("/usr/local"))
+                .filter(directory -> isProgram || directory.startsWith("/usr/local"))
                 .map(Path::of);
         // A word without a suffix, such as "master", is searched only in bin directories.
         return Stream.concat(scriptDirectories, searchPath)
-                .filter(folder -> word.contains(".") || folder.toString().endsWith("bin"));
+                .filter(directory -> word.contains(".") || directory.toString().endsWith("bin"));
     }
 
     private static Stream<Path> expandGlob(Path glob) {

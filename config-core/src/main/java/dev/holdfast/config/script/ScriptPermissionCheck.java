@@ -39,9 +39,10 @@ public final class ScriptPermissionCheck {
                 // Since 2.2.5, keepalived's PATH search fails for other users, and it drops the script.
                 return Optional.of(program + " has no path; only scripts that run as root may omit it");
             }
-            Stream<String> folders =
+            Stream<String> directories =
                     program.contains("/") ? Stream.of("/") : Stream.of(UnsafeScriptPath.SEARCH_PATH.split(":", -1));
-            Optional<Path> executable = folders.map(folder -> Path.of(folder, program))
+            Optional<Path> executable = directories
+                    .map(directory -> Path.of(directory, program))
                     .filter(path -> !Files.notExists(path))
                     .findFirst();
             if (executable.isEmpty()) {

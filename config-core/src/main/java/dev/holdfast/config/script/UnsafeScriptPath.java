@@ -36,7 +36,7 @@ public record UnsafeScriptPath(Path path, ScriptWritePolicy writers, String desc
     public static final String SEARCH_PATH = Pattern.compile(":")
             .splitAsStream(System.getenv().getOrDefault("PATH", "")
                     + ":/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin")
-            .filter(folder -> folder.startsWith("/"))
+            .filter(directory -> directory.startsWith("/"))
             .distinct()
             .collect(Collectors.joining(":"));
 
@@ -133,11 +133,11 @@ public record UnsafeScriptPath(Path path, ScriptWritePolicy writers, String desc
     }
 
     /** Returns the programs in a hook directory; empty if the path is not a directory. */
-    private static List<Path> programsInDirectory(Path folder) {
-        if (!Files.isDirectory(folder)) {
+    private static List<Path> programsInDirectory(Path directory) {
+        if (!Files.isDirectory(directory)) {
             return List.of();
         }
-        try (Stream<Path> files = Files.list(folder)) {
+        try (Stream<Path> files = Files.list(directory)) {
             return files.filter(UnsafeScriptPath::isProgram).toList();
         } catch (IOException | UncheckedIOException e) {
             return List.of();
@@ -152,7 +152,7 @@ public record UnsafeScriptPath(Path path, ScriptWritePolicy writers, String desc
             return Optional.empty();
         }
         return Stream.of(SEARCH_PATH.split(":", -1))
-                .map(folder -> Path.of(folder, word))
+                .map(directory -> Path.of(directory, word))
                 .filter(Files::isExecutable)
                 .findFirst();
     }
@@ -212,8 +212,8 @@ public record UnsafeScriptPath(Path path, ScriptWritePolicy writers, String desc
     }
 
     /** Checks whether other users could create a missing file just before it is run. */
-    private static Optional<UnsafeScriptPath> checkMissingFile(Path folder, Path missing) throws IOException {
-        if (!isWorldWritable(folder)) {
+    private static Optional<UnsafeScriptPath> checkMissingFile(Path directory, Path missing) throws IOException {
+        if (!isWorldWritable(directory)) {
             return Optional.empty();
         }
         return Optional.of(new UnsafeScriptPath(
@@ -234,8 +234,8 @@ public record UnsafeScriptPath(Path path, ScriptWritePolicy writers, String desc
         }
         if (intAttribute(attributes, "uid") != 0) {
             String owner = Files.getOwner(path, LinkOption.NOFOLLOW_LINKS).getName();
-            Path folder = path.getParent();
-            if (folder != null && isWorldWritable(folder)) {
+            Path directory = path.getParent();
+            if (directory != null && isWorldWritable(directory)) {
                 return Optional.of(new UnsafeScriptPath(
                         path,
                         ScriptWritePolicy.EVERYBODY,
@@ -259,8 +259,8 @@ public record UnsafeScriptPath(Path path, ScriptWritePolicy writers, String desc
         return Optional.empty();
     }
 
-    private static boolean isWorldWritable(Path folder) throws IOException {
-        return (intAttribute(Files.readAttributes(folder, "unix:mode"), "mode") & S_IWOTH) != 0;
+    private static boolean isWorldWritable(Path directory) throws IOException {
+        return (intAttribute(Files.readAttributes(directory, "unix:mode"), "mode") & S_IWOTH) != 0;
     }
 
     private static int intAttribute(Map<String, Object> attributes, String name) {

@@ -77,10 +77,11 @@ class AlertsReaderTest {
 
     @ParameterizedTest
     @CsvSource({"rw-r--r--, true", "rw-------, false"})
-    void warnsIfFileWithUrlIsWorldReadable(String mode, boolean warns, @TempDir Path folder) throws Exception {
-        Path included = Files.writeString(folder.resolve("alerts.conf"), "holdfast.alerts.url = \"https://x/s3cret\"");
+    void warnsIfFileWithUrlIsWorldReadable(String mode, boolean warns, @TempDir Path directory) throws Exception {
+        Path included =
+                Files.writeString(directory.resolve("alerts.conf"), "holdfast.alerts.url = \"https://x/s3cret\"");
         Files.setPosixFilePermissions(included, PosixFilePermissions.fromString(mode));
-        Path main = Files.writeString(folder.resolve("holdfast.conf"), "include \"alerts.conf\"");
+        Path main = Files.writeString(directory.resolve("holdfast.conf"), "include \"alerts.conf\"");
         assertThat(HoconLoader.ofThisHost().load(main, Files.readString(main)).warnings().stream()
                         .anyMatch(warning -> warning.reason() == WarningReason.SECRET_READABLE))
                 .isEqualTo(warns);

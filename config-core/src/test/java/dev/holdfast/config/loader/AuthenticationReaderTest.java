@@ -31,10 +31,10 @@ class AuthenticationReaderTest {
     private static final String SECRET = "0123456789abcdef0123456789abcdef";
 
     @TempDir
-    Path folder;
+    Path directory;
 
     private InstanceSpec load(String authentication) throws ConfigException {
-        HoconLoader loader = new HoconLoader(Map.of("CREDENTIALS_DIRECTORY", folder.toString()), () -> "host");
+        HoconLoader loader = new HoconLoader(Map.of("CREDENTIALS_DIRECTORY", directory.toString()), () -> "host");
         return loader.load("f.conf", """
                         holdfast.vrrp.instances.VI_1 {
                           interface = eth0, virtual-router-id = 51, addresses = ["10.0.0.70/24"], advert-interval = 3s
@@ -53,7 +53,7 @@ class AuthenticationReaderTest {
     }
 
     private Path writeFile(String name, String text, String permissions) throws IOException {
-        Path file = Files.writeString(folder.resolve(name), text);
+        Path file = Files.writeString(directory.resolve(name), text);
         return Files.setPosixFilePermissions(file, PosixFilePermissions.fromString(permissions));
     }
 

@@ -22,9 +22,9 @@ import org.junit.jupiter.params.provider.MethodSource;
 class HoconFuzzTest {
     private static final HoconLoader LOADER = new HoconLoader(Map.of(), () -> "this-host");
 
-    private static Stream<byte[]> readSamples(String folder, String suffix) throws IOException {
+    private static Stream<byte[]> readSamples(String directory, String suffix) throws IOException {
         List<byte[]> files = new ArrayList<>();
-        try (Stream<Path> paths = Files.list(Path.of(folder))) {
+        try (Stream<Path> paths = Files.list(Path.of(directory))) {
             for (Path file :
                     paths.filter(f -> f.toString().endsWith(suffix)).sorted().toList()) {
                 files.add(Files.readAllBytes(file));

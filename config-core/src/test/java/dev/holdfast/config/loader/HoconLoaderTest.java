@@ -586,7 +586,7 @@ class HoconLoaderTest {
 
         assertThat(loaded.warnings())
                 .singleElement()
-                .satisfies(warning -> assertThat(warning.reason()).isEqualTo(WarningReason.PASSWORD_CUT))
+                .satisfies(warning -> assertThat(warning.reason()).isEqualTo(WarningReason.PASSWORD_TRUNCATED))
                 .satisfies(warning -> assertThat(warning.position().line()).isEqualTo(5));
         assertThat(loaded.toString()).doesNotContain("s3cr3t");
         assertThat(loaded.config().vrrp().specs().getFirst().authentication())

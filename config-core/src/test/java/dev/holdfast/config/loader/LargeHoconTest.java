@@ -84,15 +84,15 @@ class LargeHoconTest {
 
     /** Each file includes all later ones, so the number of reads would grow exponentially without a limit. */
     @Test
-    void rejectsExponentialIncludesInTime(@TempDir Path folder) throws IOException {
+    void rejectsExponentialIncludesInTime(@TempDir Path directory) throws IOException {
         int fileCount = 40;
         for (int file = 0; file < fileCount; file++) {
             String includes = IntStream.range(file + 1, fileCount)
                     .mapToObj("include \"%d.conf\"\n"::formatted)
                     .collect(Collectors.joining());
-            Files.writeString(folder.resolve(file + ".conf"), includes);
+            Files.writeString(directory.resolve(file + ".conf"), includes);
         }
-        Path first = folder.resolve("0.conf");
+        Path first = directory.resolve("0.conf");
         HoconLoader loader = new HoconLoader(Map.of(), () -> "a");
 
         assertThat(loadWithinLimit(() -> loader.load(first, ConfigFileReader.read(first))))

@@ -31,10 +31,10 @@ class PeersReaderTest {
     private static final String OLD_SECRET = "an old secret that is long enough";
 
     @TempDir
-    Path folder;
+    Path directory;
 
     private HoconLoader loader() {
-        return new HoconLoader(Map.of("CREDENTIALS_DIRECTORY", folder.toString()), () -> "host");
+        return new HoconLoader(Map.of("CREDENTIALS_DIRECTORY", directory.toString()), () -> "host");
     }
 
     private static String config(String peers) {
@@ -55,7 +55,7 @@ class PeersReaderTest {
     }
 
     private Path writeFile(String name, String text, String permissions) throws IOException {
-        Path file = Files.writeString(folder.resolve(name), text);
+        Path file = Files.writeString(directory.resolve(name), text);
         return Files.setPosixFilePermissions(file, PosixFilePermissions.fromString(permissions));
     }
 
@@ -154,7 +154,7 @@ class PeersReaderTest {
     /** Reading a FIFO would block, and truncating a long file would silently change the secret. */
     @Test
     void rejectsFifoAndOversizedSecretFile() throws Exception {
-        Path fifo = folder.resolve("fifo");
+        Path fifo = directory.resolve("fifo");
         assertThat(new ProcessBuilder("mkfifo", "-m", "600", fifo.toString())
                         .start()
                         .waitFor())

@@ -74,13 +74,13 @@ class SharedSettingsTest {
     }
 
     @Test
-    void acceptsSharedAlertUrlAtTheAddressOfADebianHostsOwnName() {
+    void acceptsSharedAlertUrlOnDebiansHostnameAddress() {
         assertThat(EffectiveSettings.parseSharedAlertUrl("http://127.0.1.1:8080/topic"))
                 .isPresent();
     }
 
     @Test
-    void takesNothingFromTheEnvironment() throws ConfigException {
+    void doesNotSubstituteEnvironmentVariables() throws ConfigException {
         assertThat(System.getenv("PATH")).isNotEmpty();
         assertThat(parseReceived("alerts.url = \"http://10.0.0.9/\"${?PATH}")
                         .load()
@@ -116,7 +116,7 @@ class SharedSettingsTest {
                 "10.0.0.60:2375",
                 "cube01:2376"
             })
-    void refusesSharedAlertUrlAtLoopbackOrDocker(String authority) throws ConfigException {
+    void rejectsSharedAlertUrlOnLoopbackOrDockerPort(String authority) throws ConfigException {
         HoldfastConfig config = parseReceived("").load();
         String url = "http://" + authority + "/containers/db/stop";
 

@@ -37,29 +37,30 @@ class ScriptAnalysisTest {
     private static final String FORCE = "docker swarm init --force-new-cluster";
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private String withDirectory(String text) {
-        return text.replace("<dir>", folder.toString());
+        return text.replace("<dir>", directory.toString());
     }
 
     private Command writeScript(String name, String text) throws IOException {
-        Path file = Files.writeString(folder.resolve(name), withDirectory(text));
+        Path file = Files.writeString(directory.resolve(name), withDirectory(text));
         return Command.of(Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwx------"))
                 .toString());
     }
 
     @BeforeEach
     void writeHelperFiles() throws IOException {
-        Files.createDirectory(folder.resolve("d"));
+        Files.createDirectory(directory.resolve("d"));
         writeScript("d/heal.sh", "#!/bin/sh\n" + FORCE);
-        Files.writeString(folder.resolve("lib"), withDirectory("heal() { " + FORCE + "; }"));
-        Files.writeString(folder.resolve("heal.service"), withDirectory("[Service]\nExecStart=-<dir>/d/heal.sh now"));
+        Files.writeString(directory.resolve("lib"), withDirectory("heal() { " + FORCE + "; }"));
         Files.writeString(
-                folder.resolve("web.service"), withDirectory("Description=no " + FORCE + "\nExecStart=/bin/true"));
-        Files.writeString(folder.resolve("heal.yml"), withDirectory("- tasks:\n  - command: " + FORCE));
-        Files.writeString(folder.resolve("body"), "{\"ForceNewCluster\": true}");
-        Files.writeString(folder.resolve("heal.py"), "client.swarm.init(force_new_cluster=True)");
+                directory.resolve("heal.service"), withDirectory("[Service]\nExecStart=-<dir>/d/heal.sh now"));
+        Files.writeString(
+                directory.resolve("web.service"), withDirectory("Description=no " + FORCE + "\nExecStart=/bin/true"));
+        Files.writeString(directory.resolve("heal.yml"), withDirectory("- tasks:\n  - command: " + FORCE));
+        Files.writeString(directory.resolve("body"), "{\"ForceNewCluster\": true}");
+        Files.writeString(directory.resolve("heal.py"), "client.swarm.init(force_new_cluster=True)");
     }
 
     static Stream<Arguments> forcingScripts() {

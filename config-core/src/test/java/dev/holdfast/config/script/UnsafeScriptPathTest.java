@@ -23,7 +23,7 @@ class UnsafeScriptPathTest {
     private static final int NOBODY = 65_534;
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private Path inner;
     private Path script;
@@ -31,9 +31,9 @@ class UnsafeScriptPathTest {
     @BeforeEach
     void createRootOwnedScript() throws IOException {
         assumeTrue("root".equals(System.getProperty("user.name")), "only root can give files to others");
-        inner = Files.createDirectory(folder.resolve("inner"));
+        inner = Files.createDirectory(directory.resolve("inner"));
         script = Files.writeString(inner.resolve("check.sh"), "#!/bin/sh\n");
-        chmod(folder, "rwxr-xr-x");
+        chmod(directory, "rwxr-xr-x");
         chmod(inner, "rwxr-xr-x");
         chmod(script, "rwxr-xr-x");
     }
@@ -71,8 +71,8 @@ class UnsafeScriptPathTest {
         giveToNobody(inner, "uid");
         chmod(script, "rwxr-xr-x");
         assertWritable(script, ScriptWritePolicy.GROUP, inner);
-        chmod(folder, "rwxrwxrwx");
-        assertWritable(script, ScriptWritePolicy.EVERYBODY, folder);
+        chmod(directory, "rwxrwxrwx");
+        assertWritable(script, ScriptWritePolicy.EVERYBODY, directory);
     }
 
     /** Any user could create the file between the check and the execution. */
@@ -87,7 +87,7 @@ class UnsafeScriptPathTest {
 
     @Test
     void checksSymbolicLinkAndItsTarget() throws IOException {
-        Path elsewhere = Files.createDirectory(folder.resolve("elsewhere"));
+        Path elsewhere = Files.createDirectory(directory.resolve("elsewhere"));
         Path link = Files.createSymbolicLink(elsewhere.resolve("link"), Path.of("../inner/check.sh"));
         assertThat(UnsafeScriptPath.find(Command.of(link.toString()))).isEmpty();
         giveToNobody(link, "uid");
@@ -131,7 +131,7 @@ class UnsafeScriptPathTest {
 
     @Test
     void checksInterpreterOfScript() throws IOException {
-        Path python = Files.writeString(folder.resolve("python"), "");
+        Path python = Files.writeString(directory.resolve("python"), "");
         chmod(python, "rwxrwxrwx");
         for (String line : List.of("#!%s", "#! %s -u", "#!.%s", "#!/usr/bin/env %s")) {
             Files.writeString(script, line.formatted(python) + "\n");

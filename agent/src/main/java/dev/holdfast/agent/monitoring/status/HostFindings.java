@@ -258,7 +258,7 @@ public final class HostFindings {
         return Optional.of(warning.reason())
                 .filter(PROBLEM_WARNINGS::contains)
                 .map(reason -> Finding.of(codeFor(reason), warning.position().toString())
-                        .with("position", warning.position().with(warning.key()))
+                        .with("position", warning.position().withKey(warning.key()))
                         .with("warning", reason.name().toLowerCase(Locale.ROOT).replace('_', ' '))
                         .with("file", file));
     }

@@ -47,7 +47,7 @@ class HostFindingsTest {
         ConfigWarning problemWarning = ConfigWarning.of(
                 WarningReason.SCRIPT_FORCES_SWARM, new Position("h.conf", 7), "notify", "forces a Swarm");
         ConfigWarning harmlessWarning =
-                ConfigWarning.of(WarningReason.NOT_CARRIED_OVER, new Position("h.conf", 1), "router_id", "a label");
+                ConfigWarning.of(WarningReason.NOT_CONVERTED, new Position("h.conf", 1), "router_id", "a label");
         var configuration = new AgentSnapshot.Configuration(
                 "h.conf", List.of(harmlessWarning, problemWarning), Optional.of("h.conf:3: priority = 300"));
         var failingHook = new HookCounters.Totals.Failing("VI_1", "hook /x for MASTER failed: exit status 1");
