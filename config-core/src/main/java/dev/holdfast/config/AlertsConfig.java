@@ -41,17 +41,18 @@ public record AlertsConfig(Optional<Webhook> webhook, Optional<Program> program)
     /**
      * A receiver that gets one HTTP POST for each alert.
      *
-     * @param shared whether the URL is the cluster's. A worker can set that, so it must not reach a manager's Docker
+     * @param shared whether the URL is the cluster-wide setting. Another host chose it, so it must not be able to reach
+     *     this host's Docker API
      */
     public record Webhook(URI url, Format format, boolean shared) implements Receiver {
-        /** The reason for refusing a restricted URL. */
+        /** The error message for a restricted URL. */
         public static final String RESTRICTION =
                 "a loopback address or one of Docker's ports (2375 to 2377) is allowed only in alerts.url in a host's"
                         + " own configuration file";
 
         private static final Set<Integer> DOCKER_PORTS = Set.of(2375, 2376, 2377);
 
-        /** Returns whether the URL's text names loopback or one of Docker's ports. */
+        /** Returns whether the URL has a loopback address or one of Docker's ports, without a DNS lookup. */
         public static boolean isRestricted(URI url) {
             if (DOCKER_PORTS.contains(url.getPort())) {
                 return true;
@@ -63,14 +64,15 @@ public record AlertsConfig(Optional<Webhook> webhook, Optional<Program> program)
             }
         }
 
-        /** Like {@link #isRestricted}, but also looks the name up, which may block. */
+        /** Like {@link #isRestricted}, but also resolves the host name, which may block. */
         public static boolean resolvesToRestricted(URI url) throws UnknownHostException {
             return isRestricted(url)
                     || Stream.of(InetAddress.getAllByName(url.getHost())).anyMatch(Webhook::isLoopback);
         }
 
         private static boolean isLoopback(InetAddress address) {
-            // Debian resolves a host's own name to 127.0.1.1. That reaches nothing which listens on 127.0.0.1 alone.
+            // Allow 127.0.1.1, to which Debian resolves a host's own name. It cannot reach a service that only listens
+            // on 127.0.0.1.
             return (address.isLoopbackAddress() && !address.getHostAddress().equals("127.0.1.1"))
                     || address.isAnyLocalAddress();
         }

@@ -7,14 +7,14 @@ import java.net.InetSocketAddress;
 import java.util.List;
 
 /**
- * The agent's complete, validated configuration: the {@code holdfast} object of the file.
- * The keys are described in docs/reference/configuration.md.
+ * The agent's complete, validated configuration: the {@code holdfast} object of the file. The keys are described in
+ * docs/reference/configuration.md.
  *
  * @param node this host's name among the agents
  * @param log the log format
  * @param http the read-only HTTP server
  * @param vrrp the virtual routers and their health checks
- * @param swarm how the agent monitors and heals Docker Swarm
+ * @param swarm how the agent monitors Docker Swarm and recovers its quorum
  * @param peers the TLS channel between the agents
  * @param alerts where alerts for operators are delivered
  * @param local which cluster-wide settings this file overrides
@@ -30,9 +30,9 @@ public record HoldfastConfig(
         LocalSettings local) {
 
     /**
-     * Returns whether user scripts may run {@code docker swarm init --force-new-cluster}. They may if the file
-     * allows it explicitly or turns Holdfast's own healing off. Cluster-wide settings are ignored here, because an
-     * operator who pauses healing with {@code holdfast set} does not want a script to take over.
+     * Returns whether user scripts may run {@code docker swarm init --force-new-cluster}. They may if the file allows
+     * it explicitly or disables Holdfast's own recovery. Cluster-wide settings are ignored here, because an operator
+     * who pauses self-healing with {@code holdfast set} does not want a script to take over.
      */
     public boolean scriptsMayForce() {
         boolean fileTurnsHealingOff = local.overridden().contains(SettingKey.POLICY)

@@ -30,7 +30,7 @@ public record LocalSettings(
         return values;
     }
 
-    /** Leaves out the URL, because it is a secret. */
+    /** Omits the URL, because it is a secret. */
     @Override
     public String toString() {
         return "LocalSettings" + overridden;

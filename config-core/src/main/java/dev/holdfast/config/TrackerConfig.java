@@ -9,8 +9,8 @@ import java.util.Optional;
 
 /**
  * The definition of a tracker: a named, periodic health check that is either up or down. VRRP instances refer to
- * trackers in their {@link TrackConfig}, so that an unhealthy host releases the virtual addresses. Record
- * components that all kinds share are documented on the methods of this interface.
+ * trackers in their {@link TrackConfig}, so that an unhealthy host releases its VIPs. Record components that all kinds
+ * share are documented on the methods of this interface.
  */
 public sealed interface TrackerConfig {
     /** Returns the name, which is unique among the trackers of the same kind. */

@@ -14,8 +14,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The {@code holdfast.vrrp} section: this host's VRRP instances (virtual routers) and the settings that they
- * share.
+ * The {@code holdfast.vrrp} section: this host's VRRP instances (virtual routers) and the settings that they share.
  *
  * @param instances the instances, sorted by name
  * @param trackers the definitions of all health checks, sorted by kind and name
@@ -24,7 +23,7 @@ import java.util.stream.Stream;
  * @param realTime whether the event loop uses real-time scheduling where that is permitted
  * @param nodes the host names in the {@code priorities} maps of all instances
  * @param scriptsMayForce whether scripts may run {@code docker swarm init --force-new-cluster} although Holdfast
- *     heals the Swarm itself
+ *     recovers the quorum itself
  * @param linkDelays the debounce times for link state changes, by interface name
  */
 public record VrrpConfig(

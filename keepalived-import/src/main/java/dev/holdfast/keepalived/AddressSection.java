@@ -17,7 +17,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The addresses of {@code virtual_ipaddress} or {@code virtual_ipaddress_excluded}, with their options. */
+/** Converts the VIPs of a {@code virtual_ipaddress} or {@code virtual_ipaddress_excluded} block, with their options. */
 final class AddressSection {
     private static final Pattern ADDRESS = Pattern.compile("[0-9a-fA-F.:]*[.:][0-9a-fA-F.:]*(/\\d+)?,?");
     private static final int MAX_LABEL_LENGTH = 15;
@@ -31,19 +31,23 @@ final class AddressSection {
     private final boolean oneFamily;
     private final List<Entry> entries = new ArrayList<>();
 
-    /** One address; its options are HOCON keys with their values. */
+    /** One line of the block. Its options are already converted to HOCON keys. */
     private record Entry(String address, Map<String, String> options, Source source) {
         boolean isIpv6() {
             return address.indexOf(':') >= 0;
         }
 
-        /** The address and its interface. */
+        /** Returns the address and its device, which together identify a duplicate. */
         String addressAndDevice() {
             return address.replaceFirst("/.*", "") + " " + options.getOrDefault("device", "");
         }
     }
 
-    /** @param oneFamily whether the first address decides on the family of all */
+    /**
+     * Creates an empty list.
+     *
+     * @param oneFamily whether all addresses must have the same address family as the first one
+     */
     AddressSection(Diagnostics diagnostics, ValueParser values, boolean oneFamily) {
         this.oneFamily = oneFamily;
         this.diagnostics = diagnostics;
@@ -54,17 +58,17 @@ final class AddressSection {
         return entries.isEmpty();
     }
 
-    /** The addresses, without their prefixes. */
+    /** Returns the addresses without their prefix lengths. */
     Stream<String> addresses() {
         return entries.stream().map(entry -> entry.address().replaceFirst("/.*", ""));
     }
 
-    /** Whether the first address is IPv6. */
+    /** Returns whether the first address is an IPv6 address. */
     boolean isIpv6() {
         return !entries.isEmpty() && entries.getFirst().isIpv6();
     }
 
-    /** Addresses that do not fit into a 1500-byte advertisement become excluded addresses, as in keepalived. */
+    /** Moves the addresses that do not fit into a 1500-byte advertisement to the excluded ones, as keepalived does. */
     void overflowInto(AddressSection excluded) {
         int capacity = isIpv6() ? 89 : 255;
         if (entries.size() > capacity) {
@@ -86,7 +90,7 @@ final class AddressSection {
         entries.removeIf(entry -> !seen.add(entry.addressAndDevice()));
     }
 
-    /** Reads the lines of a block, one address each. */
+    /** Reads a block that has one address on each line. */
     void read(Statement block, String label) {
         for (Statement line : values.entries(block, label)) {
             Source source = new Source(line.at(), label);
@@ -102,7 +106,10 @@ final class AddressSection {
         }
     }
 
-    /** Why keepalived skips an address. We must skip it too, or the advertisements would differ. */
+    /**
+     * Returns the reason why keepalived skips an address, or empty if it does not. Holdfast must skip the same
+     * addresses, because its advertisements would otherwise differ from those of a keepalived peer.
+     */
     private Optional<String> whySkipped(String address, List<String> words) {
         IpFamily family;
         try {
@@ -129,13 +136,14 @@ final class AddressSection {
                 : Optional.empty();
     }
 
+    /** Returns the address with the prefix length that keepalived uses, and warns if that is not the one written. */
     private String normalizePrefix(String address, Source source) {
         int max = address.indexOf(':') >= 0 ? 128 : 32;
         int slash = address.indexOf('/');
         if (slash < 0) {
             return address;
         }
-        // keepalived ignores what follows the digits, as in /24;
+        // keepalived ignores any text after the digits, such as the semicolon in "/24;".
         String digits = address.substring(slash + 1).replaceFirst("\\D.*", "");
         int prefix = digits.matches("\\d{1,3}") ? Math.min(Integer.parseInt(digits), max) : max;
         String normalized = address.substring(0, slash + 1) + prefix;
@@ -204,7 +212,7 @@ final class AddressSection {
             case "no_track" -> options.put("track", "false");
             default -> {
                 if (ADDRESS.matcher(flag).matches()) {
-                    // If we advertised it, keepalived would reject our advertisements.
+                    // A keepalived peer would reject advertisements that list this additional address.
                     diagnostics.warnNotConverted(
                             at,
                             label,
@@ -221,7 +229,7 @@ final class AddressSection {
         diagnostics.warnNotConverted(at, label, "the option " + option + " is not supported");
     }
 
-    /** Drops {@code dev} where it names the instance's own interface, given in HOCON form. */
+    /** Drops each {@code dev} option that names the instance's own interface, which is given in HOCON syntax. */
     void dropOwnDevice(@Nullable String ownInterface) {
         for (Entry entry : entries) {
             entry.options()
@@ -230,7 +238,7 @@ final class AddressSection {
         }
     }
 
-    /** The items of the list in HOCON. */
+    /** Returns the addresses as the items of a HOCON list. */
     List<Item> items() {
         List<Item> items = new ArrayList<>();
         Map<String, String> firstRendering = new HashMap<>();

@@ -8,13 +8,13 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A keepalived.conf in HOCON.
+ * The result of converting a keepalived.conf to HOCON.
  *
  * @param file the name of the keepalived.conf
- * @param hocon the converted text; not usable if there are faults
- * @param faults what could not be understood
- * @param warnings what was not carried over, and what was corrected
- * @param sources where the keys of the HOCON come from
+ * @param hocon the converted text, which is not usable if there are faults
+ * @param faults the errors in the keepalived.conf
+ * @param warnings the settings that were dropped or changed
+ * @param sources the original line of each HOCON key, by the full key
  */
 record ConversionResult(
         String file,
@@ -22,6 +22,7 @@ record ConversionResult(
         List<ConfigFault> faults,
         List<ConfigWarning> warnings,
         Map<String, Source> sources) {
+    /** The keywords for required HOCON keys. A missing key has no source from which to take its label. */
     private static final Map<String, String> KEYWORDS_BY_KEY = Map.of(
             "interface", "interface",
             "virtual-router-id", "virtual_router_id",
@@ -39,23 +40,25 @@ record ConversionResult(
     }
 
     /**
-     * Converts; never fails, but says what is wrong in {@link #faults}.
+     * Converts the text of a keepalived.conf. Errors are returned in {@link #faults} instead of being thrown.
      *
-     * @param file the file's name; includes are relative to its directory
-     * @param text its text
-     * @param context what else the outcome depends on
+     * @param file the name of the file; includes are relative to its directory
      */
     static ConversionResult of(String file, String text, ImportContext context) {
         return new Converter(file, context).convert(text);
     }
 
-    /** The position of a HOCON key in keepalived.conf, or of its enclosing block if it is missing. */
+    /**
+     * Returns the position of a HOCON key in the keepalived.conf, or that of its enclosing block if the key is missing.
+     */
     Position position(String key) {
         Source source = sources.get(KeyPositions.nearest(sources.keySet(), key));
         return source == null ? Position.of(file) : source.position();
     }
 
-    /** What a key of the HOCON is called in the keepalived.conf. */
+    /**
+     * Returns the name of a HOCON key in terms of the keepalived.conf, such as {@code vrrp_instance VI_1: priority}.
+     */
     String label(String key) {
         String nearest = KeyPositions.nearest(sources.keySet(), key);
         Source source = sources.get(nearest);

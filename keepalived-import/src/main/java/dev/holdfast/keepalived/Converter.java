@@ -21,7 +21,15 @@ import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** Converts the statements of a keepalived.conf to HOCON, and warns about each one that it leaves out. */
+/**
+ * Converts one keepalived.conf to HOCON. The text passes through {@link Preprocessor} and {@link KeepalivedParser}.
+ * This class then reads the top-level statements, delegates each named block to a {@link NamedSection}, and finally
+ * writes all of them with a {@link HoconWriter}.
+ *
+ * <p>The conversion reproduces how keepalived interprets the file, including its mistakes, because a host that read the
+ * file differently from its keepalived peers could become a second MASTER. Each statement that is not converted is
+ * reported to {@link Diagnostics}.
+ */
 final class Converter {
 
     private final String file;
@@ -70,7 +78,7 @@ final class Converter {
             }
         }
         if (scriptUser.isEmpty()) {
-            // With script security the default user is not root, even if the host has no keepalived_script user.
+            // With enable_script_security, the default user is keepalived_script even if the host has no such user.
             scriptUser = scriptWriters.map(security -> new Item(ImportContext.DEFAULT_SCRIPT_USER, security.source()));
         }
         for (Statement statement : statements) {
@@ -104,7 +112,7 @@ final class Converter {
                 file, writer.toString(), diagnostics.faults(), diagnostics.warnings(), writer.sources());
     }
 
-    /** keepalived removes these when it stops, so the user must know before switching. */
+    /** Skips static addresses, routes or rules, and warns that the host will lose them when keepalived stops. */
     private void skipStaticBlock(Statement block) {
         List<String> entries = block.inner().stream().map(Statement::text).toList();
         omissions.put(block.at(), block.keyword());
@@ -209,7 +217,9 @@ final class Converter {
                 && garp.read(keyword.substring("vrrp_".length()), statement, label);
     }
 
-    /** keepalived skips a second block with the same name. */
+    /**
+     * Reads a named block and adds it to {@code sections}. Like keepalived, skips a second block with the same name.
+     */
     private <S> void addSection(Map<String, S> sections, Statement block, Function<String, S> read) {
         Optional<String> name = readSectionName(block);
         if (name.filter(sections::containsKey).isEmpty()) {
@@ -221,7 +231,9 @@ final class Converter {
                 "is ignored, as in keepalived: an earlier block has this name" + describeLostAddresses(block));
     }
 
-    /** The end of a warning: the addresses that the host loses because an instance is ignored. */
+    /**
+     * Returns a suffix for the warning about an ignored instance, which lists its VIPs; empty if the block has none.
+     */
     private static String describeLostAddresses(Statement block) {
         String addresses = block.inner().stream()
                 .filter(line -> line.keyword().startsWith("virtual_ipaddress"))
@@ -233,6 +245,7 @@ final class Converter {
 
     private HoconWriter write() {
         scripts.values().removeIf(section -> section.cannotRun().isPresent());
+        // Groups and weights are resolved last, because a group may be defined before or after its members.
         Set<String> ungrouped = new HashSet<>(instances.keySet());
         groups.values().removeIf(group -> !group.keepMembers(instances.keySet(), ungrouped));
         instances.forEach((name, instance) -> {
@@ -277,7 +290,10 @@ final class Converter {
         return writer;
     }
 
-    /** keepalived runs a script that anybody can change, unless it is told not to. */
+    /**
+     * Writes {@code script-writers}. Without {@code enable_script_security}, keepalived runs scripts that any user can
+     * modify.
+     */
     private void writeScriptWriters(HoconWriter writer) {
         boolean runsScripts = !scripts.isEmpty()
                 || instances.values().stream().anyMatch(InstanceSection::hasHooks)

@@ -15,7 +15,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/** Collects the errors and warnings of one conversion. */
+/**
+ * Collects the errors (faults) and warnings of one conversion. The {@code label} of a message names the keyword and its
+ * enclosing blocks, as in {@link Source}.
+ */
 final class Diagnostics {
     private static final Pattern CONTROL = Pattern.compile("\\p{Cc}");
 
@@ -27,6 +30,7 @@ final class Diagnostics {
         this.file = file;
     }
 
+    /** Reports an error. An empty label or value is omitted from the message; see {@link ConfigFault}. */
     void fault(FaultReason reason, Position at, String label, String value, String accepted) {
         faults.add(new ConfigFault(reason, at, sanitizeIfPresent(label), sanitizeIfPresent(value), accepted));
     }
@@ -35,6 +39,7 @@ final class Diagnostics {
         warnings.add(new ConfigWarning(reason, at, sanitizeIfPresent(label), sanitize(text)));
     }
 
+    /** Warns that a line or an option is dropped or changed. */
     void warnNotConverted(Position at, String label, String why) {
         warn(WarningReason.NOT_CONVERTED, at, label, why);
     }
@@ -43,7 +48,7 @@ final class Diagnostics {
         warnNotConverted(source.position(), source.label(), why);
     }
 
-    /** Reports a statement that is not converted: as an error if ignoring it would change the failover. */
+    /** Reports a statement that has no equivalent. It is an error if ignoring it would change the failover. */
     void reportUnconverted(Statement statement, String label, Keywords.Block block) {
         Optional<Keywords.Keyword> rejected =
                 Keywords.find(block, statement.keyword()).filter(known -> known.outcome() == Keywords.Outcome.REJECTED);
@@ -71,7 +76,7 @@ final class Diagnostics {
         warn(reason, at, label, Keywords.explain(block, keyword));
     }
 
-    /** Warns about a line whose effect would surprise its author. */
+    /** Warns about a line whose effect would surprise its author. These warnings are listed first. */
     void warnQuirk(Source source, String text) {
         warn(WarningReason.KEEPALIVED_QUIRK, source.position(), source.label(), text);
     }
@@ -92,7 +97,7 @@ final class Diagnostics {
         return faults;
     }
 
-    /** The warnings. Keywords that are left out for the same reason share one. */
+    /** Returns the warnings. Those about keywords that are unsupported for the same reason are merged into one. */
     List<ConfigWarning> warnings() {
         Map<String, List<ConfigWarning>> groups = new LinkedHashMap<>();
         for (ConfigWarning warning : warnings) {
@@ -122,12 +127,12 @@ final class Diagnostics {
                 first.reason(), first.position(), first.key(), sanitize(first.text() + "; also " + lines));
     }
 
-    /** A position for a HOCON comment. It names the file only if that is an included one. */
+    /** Formats a position for a HOCON comment, with the file name only if it is in an included file. */
     String describePosition(Position at) {
         return at.file().equals(file) ? "line " + at.line() : "line " + at.line() + " of " + at.file();
     }
 
-    /** Writes a comment for each keyword that was left out. */
+    /** Writes a comment for each keyword that was not converted. */
     void writeOmissionComments(HoconWriter writer, Map<Position, String> omissions) {
         omissions.forEach(
                 (at, keyword) -> writer.comment("Not converted: " + keyword + " (" + describePosition(at) + ")"));

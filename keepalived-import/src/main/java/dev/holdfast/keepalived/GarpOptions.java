@@ -11,9 +11,12 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** keepalived's keywords about gratuitous ARP and neighbor advertisements, of {@code global_defs} or of one instance. */
+/**
+ * Converts the settings for gratuitous ARP and IPv6 neighbor advertisements to an {@code announce} section. An object
+ * holds the settings of {@code global_defs}, of one instance, or of one {@code garp_group}.
+ */
 final class GarpOptions {
-    /** In output order. */
+    /** The HOCON keys, in output order. */
     private static final List<String> KEYS = List.of(
             "repeat",
             "delay",
@@ -44,7 +47,7 @@ final class GarpOptions {
     private Optional<ExtraInterval> extraInterval = Optional.empty();
     private Optional<Duration> refresh = Optional.empty();
 
-    /** How often addresses on other interfaces are announced again. */
+    /** The value of {@code garp_extra_if}: how often keepalived announces the VIPs that are on other interfaces. */
     private record ExtraInterval(Duration interval, Source source) {}
 
     GarpOptions(Diagnostics diagnostics, ValueParser values) {
@@ -53,10 +56,9 @@ final class GarpOptions {
     }
 
     /**
-     * Reads a statement if it is about announcements.
+     * Reads the statement; returns false if its keyword is not handled here.
      *
-     * @param name the keyword without the {@code vrrp_} that it has in global_defs
-     * @return whether the statement was read
+     * @param name the keyword, without the {@code vrrp_} prefix that it has in {@code global_defs}
      */
     boolean read(String name, Statement statement, String label) {
         switch (name) {
@@ -107,7 +109,7 @@ final class GarpOptions {
         return max;
     }
 
-    /** keepalived reads 0 as 1, except for the lower-priority count, where it means never. */
+    /** Treats a count of 0 as 1, as keepalived does. The exception is the lower-priority count, where 0 means never. */
     private Item atLeastOnce(String key, Item item) {
         if (!item.rendered().equals("0") || key.startsWith("lower-priority")) {
             return item;
@@ -116,7 +118,7 @@ final class GarpOptions {
         return new Item("1", item.source());
     }
 
-    /** {@code vrrp_min_garp} announces each address once. Explicit settings override it. */
+    /** Reads {@code vrrp_min_garp}, which announces each VIP only once. Explicit settings override it. */
     private void readMinGarp(Statement statement, String label) {
         if (values.hasBlock(statement, label)) {
             return;
@@ -129,7 +131,10 @@ final class GarpOptions {
         }
     }
 
-    /** {@code [all] SECONDS}: our refresh announces each address on the interface that holds it, so it covers both forms. */
+    /**
+     * Reads {@code garp_extra_if [all] SECONDS}. The word {@code all} makes no difference, because Holdfast's periodic
+     * refresh always announces each VIP on its own interface.
+     */
     private void readExtraInterval(Statement statement, String label) {
         List<Statement.Word> words = statement.arguments().stream()
                 .filter(word -> !word.text().equals("all"))
@@ -152,12 +157,14 @@ final class GarpOptions {
         }
     }
 
-    /** Writes an instance's block, unless it is empty. */
+    /**
+     * Writes an instance's {@code announce} section, with the global settings as defaults. An empty section is omitted.
+     */
     void write(HoconWriter writer, GarpOptions global) {
         expandShorthands();
         global.expandShorthands();
         global.settings.forEach(settings::putIfAbsent);
-        // In keepalived these follow the global values, and not the instance's.
+        // In keepalived, the lower-priority settings default to the global repeat and delay, not to the instance's.
         for (String key : List.of("repeat", "delay")) {
             Item item = global.settings.get(key);
             if (item != null) {
@@ -171,6 +178,7 @@ final class GarpOptions {
         }
     }
 
+    /** Converts {@code garp_extra_if} and {@code vrrp_min_garp} into the settings that they imply. */
     private void expandShorthands() {
         extraInterval
                 .filter(extra -> refresh.filter(
@@ -184,7 +192,7 @@ final class GarpOptions {
         });
     }
 
-    /** One {@code garp_group}: intervals between announcements on some interfaces. */
+    /** A {@code garp_group}, which sets the minimum interval between announcements for a set of interfaces. */
     static final class GarpGroup {
         private final Set<String> interfaces = new HashSet<>();
         private final GarpOptions intervals;
@@ -210,7 +218,7 @@ final class GarpOptions {
             }
         }
 
-        /** Hands the intervals to an instance on one of the interfaces. */
+        /** Applies the intervals to an instance if its interface belongs to this group. */
         void applyTo(String interfaceName, GarpOptions instance) {
             if (interfaces.contains(interfaceName)) {
                 instance.joinGroup(intervals);

@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** One {@code vrrp_sync_group}. */
+/** Converts a {@code vrrp_sync_group} block. */
 final class GroupSection extends NamedSection {
     private final List<Item> members = new ArrayList<>();
     private final TrackBlocks tracks;
@@ -17,6 +17,8 @@ final class GroupSection extends NamedSection {
     private boolean usesWeights;
 
     /**
+     * Reads the block.
+     *
      * @param scriptUser the default user of hooks
      * @param scripts the scripts that are defined above this block, by name
      */
@@ -67,8 +69,8 @@ final class GroupSection extends NamedSection {
     /**
      * Drops members that do not exist or belong to an earlier group, as keepalived does.
      *
-     * @param ungrouped the instances that no group has yet; those that this one keeps are taken out
-     * @return whether any is left
+     * @param ungrouped the instances that are not in a group yet; this method removes the group's members from it
+     * @return whether the group still has a member
      */
     boolean keepMembers(Set<String> instances, Set<String> ungrouped) {
         members.removeIf(member -> {
@@ -92,12 +94,12 @@ final class GroupSection extends NamedSection {
         return members.stream().map(Item::rendered).anyMatch(HoconWriter.string(instance)::equals);
     }
 
-    /** Whether the instance is a member, and the group has no {@code sync_group_tracking_weight}. */
+    /** Returns whether the instance is a member and the group lacks {@code sync_group_tracking_weight}. */
     boolean ignoresWeightsOf(String instance) {
         return !usesWeights && hasMember(instance);
     }
 
-    /** {@link TrackBlocks#clearWeights}. */
+    /** See {@link TrackBlocks#clearWeights}. */
     void clearWeights(String why) {
         tracks.clearWeights(why);
     }

@@ -11,7 +11,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 
-/** The {@code auth_hmac} of an instance. It may contain a secret, so no value is ever shown. */
+/** Converts the {@code auth_hmac} block of an instance. It may contain a secret, so messages never show its values. */
 final class HmacSection {
     private static final String FILE_PREFIX = "file:";
 
@@ -70,7 +70,10 @@ final class HmacSection {
         diagnostics.putOnce(keys, words.getFirst(), new Item(rendered, at));
     }
 
-    /** Whether keepalived would sign: without an active key it does not, so this host must not either. */
+    /**
+     * Returns whether the block has an active key, and warns if not. Without one, keepalived does not sign its
+     * advertisements, so Holdfast must not require signatures either.
+     */
     boolean isComplete() {
         if (settings.containsKey("active-key")) {
             return true;

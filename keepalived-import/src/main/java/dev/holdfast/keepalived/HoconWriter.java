@@ -9,12 +9,12 @@ import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Writes readable HOCON, indented by two spaces, and remembers which line of keepalived.conf each key comes from. */
+/** Writes indented HOCON, and records the line of the keepalived.conf that each key comes from. */
 final class HoconWriter {
     private static final int WIDTH = 100;
     private static final Pattern BARE = Pattern.compile("[A-Za-z][A-Za-z0-9_-]*");
     private static final Pattern BARE_KEY = Pattern.compile("[A-Za-z0-9_-]+");
-    // What HOCON would read as something else than a string, or as the start of an include.
+    // These words need quotes, because HOCON would read them as a boolean, as null or as an include.
     private static final Set<String> RESERVED = Set.of("true", "false", "null", "yes", "no", "on", "off", "include");
 
     private final StringBuilder out = new StringBuilder();
@@ -54,14 +54,14 @@ final class HoconWriter {
         }
     }
 
-    /** Writes those of the keys that have a value, in this order. */
+    /** Writes each of the keys that has a value, in the order of {@code keys}. */
     void putAll(List<String> keys, Map<String, Item> values) {
         for (String key : keys) {
             putIfSet(key, values.get(key));
         }
     }
 
-    /** Writes a block of named sections, unless there is none. */
+    /** Writes an object that contains the named sections, unless there are none. */
     <S> void putSections(String key, Map<String, S> sections, Consumer<S> write) {
         if (!sections.isEmpty()) {
             open(key);
@@ -76,7 +76,7 @@ final class HoconWriter {
         }
     }
 
-    /** A list, on one line if it fits. */
+    /** Writes a list, on a single line if it fits. */
     void putList(String key, List<Item> items) {
         String full = fullPath(key);
         for (int i = 0; i < items.size(); i++) {
@@ -105,12 +105,12 @@ final class HoconWriter {
         return out.append("  ".repeat(path.size()));
     }
 
-    /** A key, quoted if it must be. */
+    /** Returns a key in HOCON syntax, quoted only if necessary. */
     static String key(String key) {
         return BARE_KEY.matcher(key).matches() && !key.equals("include") ? key : quote(key);
     }
 
-    /** A string, quoted if it must be. */
+    /** Returns a string in HOCON syntax, quoted only if necessary. */
     static String string(String text) {
         return BARE.matcher(text).matches() && !RESERVED.contains(text) ? text : quote(text);
     }

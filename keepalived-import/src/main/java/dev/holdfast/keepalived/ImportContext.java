@@ -7,13 +7,14 @@ import java.util.Optional;
 import java.util.function.BiFunction;
 
 /**
- * What the meaning of a keepalived.conf depends on besides its own text.
+ * The facts about a host that affect how a keepalived.conf is interpreted.
  *
- * @param files how to read what it includes; empty: nothing can be included
- * @param configId the name that {@code @id} lines are compared with
- * @param scriptUser who runs scripts if the file names nobody; empty: the agent's own user
- * @param cannotRun why the host can't run a program as a user; empty if it can, or if the host is not checked
- * @param environment what {@code ${_ENV NAME}} stands for
+ * @param files reads included files; empty if includes are not possible
+ * @param configId the host name that selects the conditional {@code @id} lines
+ * @param scriptUser the user that runs scripts unless the file names one; empty for the agent's own user
+ * @param cannotRun returns the reason why the host cannot run a program as a user; empty if it can, or if the host is
+ *     not checked
+ * @param environment the variables for {@code ${_ENV NAME}}
  */
 record ImportContext(
         Optional<FileText> files,
@@ -32,9 +33,9 @@ record ImportContext(
     @FunctionalInterface
     interface FileText {
         /**
-         * The whole text.
+         * Returns the file's whole text.
          *
-         * @throws ConfigException if the file can't be read
+         * @throws ConfigException if the file cannot be read
          */
         String read(Path file) throws ConfigException;
     }

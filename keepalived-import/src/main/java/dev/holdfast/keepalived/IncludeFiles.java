@@ -21,7 +21,10 @@ import java.util.function.BiConsumer;
 import java.util.regex.Pattern;
 import java.util.regex.PatternSyntaxException;
 
-/** Follows {@code include} lines, with the patterns of the shell: {@code *}, {@code ?}, {@code [a-z]} and {@code {a,b{1,2}}}. */
+/**
+ * Resolves {@code include} lines for {@link Preprocessor}. File names may contain the shell patterns {@code *},
+ * {@code ?}, {@code [a-z]} and {@code {a,b{1,2}}}.
+ */
 final class IncludeFiles {
     private static final Pattern WILDCARD = Pattern.compile("[*?\\[]");
 
@@ -37,8 +40,10 @@ final class IncludeFiles {
     private int fileCount;
 
     /**
+     * Creates the resolver for one conversion.
+     *
      * @param file the name of the main file
-     * @param reader takes the name and the text of each included file
+     * @param reader receives the name and the text of each included file
      */
     IncludeFiles(
             String file,
@@ -53,7 +58,12 @@ final class IncludeFiles {
         this.reader = reader;
     }
 
-    /** Follows one {@code include} line of the file {@code name}. */
+    /**
+     * Reads all files that one {@code include} line matches.
+     *
+     * @param name the file that contains the line
+     * @param strictness the letter after {@code include}, if any, which selects the missing files that are errors
+     */
     void include(String name, Position at, String strictness, String pattern) {
         String keyword = "include" + strictness;
         Optional<Path> directory = directoryOf(name);
@@ -163,7 +173,7 @@ final class IncludeFiles {
         return WILDCARD.matcher(text).find();
     }
 
-    /** The alternatives of a pattern's braces, in their order; stops when the limit is reached. */
+    /** Expands the braces of a pattern, in order. Returns an empty list if that exceeds the work limit. */
     private static List<String> expandBraces(String pattern, WorkLimit limit) {
         List<String> complete = new ArrayList<>();
         Deque<String> pending = new ArrayDeque<>(List.of(pattern));
@@ -175,7 +185,7 @@ final class IncludeFiles {
                 complete.add(text);
                 continue;
             }
-            // The innermost braces first; later rounds expand the outer ones.
+            // Expand the innermost braces first. Later iterations expand the outer ones.
             List<String> parts = List.of(text.substring(begin + 1, close).split(",", -1));
             for (String part : parts.reversed()) {
                 if (!limit.spend(text.length())) {
@@ -187,7 +197,10 @@ final class IncludeFiles {
         return complete.stream().distinct().toList();
     }
 
-    /** The regular files that match, by name; a pattern without braces. Stops when the limit is reached. */
+    /**
+     * Returns the regular files that match a pattern without braces, sorted by name. Returns an empty list if the
+     * search exceeds the work limit.
+     */
     private static List<Path> findFiles(Path directory, String pattern, WorkLimit limit) {
         List<Path> found = List.of(pattern.startsWith("/") ? Path.of("/") : directory);
         for (String segment : pattern.split("/", -1)) {

@@ -15,7 +15,10 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** One {@code vrrp_instance}. */
+/**
+ * Converts a {@code vrrp_instance} block. The constructor reads its lines. {@link #write} then applies the rules that
+ * depend on the whole block or on the global settings, such as strict mode.
+ */
 final class InstanceSection extends NamedSection {
     private static final List<String> KEYS = List.of(
             "interface",
@@ -45,6 +48,8 @@ final class InstanceSection extends NamedSection {
     private final VirtualMacSection virtualMac;
 
     /**
+     * Reads the block.
+     *
      * @param vmacPrefix the {@code vmac_prefix} for interface names, if set
      * @param scriptUser the default user of hooks
      * @param scripts the scripts that are defined above this block, by name
@@ -117,7 +122,9 @@ final class InstanceSection extends NamedSection {
         return true;
     }
 
-    /** keepalived keeps the first valid version, and checks it against the addresses above this line. */
+    /**
+     * Sets the version. keepalived keeps the first valid one, and checks it only against the addresses above its line.
+     */
     private void setVersion(Item version) {
         Item before = settings.get("version");
         String ignored = version.rendered() + " is ignored, as in keepalived: ";
@@ -135,7 +142,7 @@ final class InstanceSection extends NamedSection {
             diagnostics.warnQuirk(
                     source, state + " means BACKUP, as in keepalived, which accepts only MASTER and BACKUP");
         }
-        // Once it is MASTER, keepalived ignores a BACKUP below.
+        // keepalived ignores any state line that follows "state MASTER".
         if (!isMaster()) {
             settings.put("initial-state", new Item(state.equals("MASTER") ? "master" : "backup", source));
         }
@@ -146,7 +153,7 @@ final class InstanceSection extends NamedSection {
         return state != null && state.rendered().equals("master");
     }
 
-    /** Its addresses, as text for warnings. */
+    /** Describes the instance's VIPs for a message. */
     private String describeAddresses() {
         List<String> all =
                 Stream.concat(addresses.addresses(), excluded.addresses()).toList();
@@ -157,6 +164,7 @@ final class InstanceSection extends NamedSection {
         };
     }
 
+    /** Reads a keyword that takes no argument, and returns {@code value} as its HOCON value. */
     private Optional<Item> readFlag(Statement statement, String label, String value, Source source) {
         if (values.hasBlock(statement, label)) {
             return Optional.empty();
@@ -190,7 +198,7 @@ final class InstanceSection extends NamedSection {
                         password = new Item(HoconWriter.quote(text), at);
                     });
                 default -> {
-                    // Here a word in the wrong place may well be the password.
+                    // Hide an unknown word, because it may be a misplaced password.
                     String shown = Keywords.isKnown(entry.keyword()) ? entry.keyword() : ConfigFault.HIDDEN;
                     skip(entry.at(), label + ": " + shown, Block.AUTHENTICATION, shown);
                 }
@@ -198,18 +206,18 @@ final class InstanceSection extends NamedSection {
         }
     }
 
-    /** {@link TrackBlocks#ignoreWeights}. */
+    /** See {@link TrackBlocks#ignoreWeights}. */
     void ignoreWeights(String why) {
         tracks.ignoreWeights(why);
     }
 
-    /** Whether its priority is 255, explicitly or through {@code state MASTER}. */
+    /** Returns whether the priority is 255, either explicitly or through {@code state MASTER} without a priority. */
     boolean isOwner() {
         Item priority = settings.get("priority");
         return priority == null ? isMaster() : priority.rendered().equals("255");
     }
 
-    /** What an instance takes from the rest of the file, unless it has its own setting. */
+    /** The settings from the rest of the file, which apply unless the instance has its own. */
     record Globals(
             String version,
             ProtocolOptions protocol,
@@ -294,7 +302,10 @@ final class InstanceSection extends NamedSection {
         writer.close();
     }
 
-    /** keepalived can run without these. The loader refuses both too, but does not say why. */
+    /**
+     * Reports a unicast instance without an interface, and a VRRPv3 instance without a VIP. keepalived runs both. The
+     * HOCON loader would reject them too, but without explaining the risk.
+     */
     private void requireInterfaceAndAddress(boolean isV3) {
         if (transport.hasPeers() && !settings.containsKey("interface")) {
             diagnostics.fault(
@@ -316,6 +327,9 @@ final class InstanceSection extends NamedSection {
         }
     }
 
+    /**
+     * Returns the version that an IPv6 instance sets, or null for the default. Only keepalived has VRRPv2 over IPv6.
+     */
     private @Nullable Item resolveIpv6Version(boolean strict) {
         Item version = settings.get("version");
         if (version == null || !version.rendered().equals("2")) {
@@ -408,6 +422,7 @@ final class InstanceSection extends NamedSection {
         }
     }
 
+    /** Returns whether keepalived sends a password. If it ignores the {@code authentication} block, reports why. */
     private boolean usesPassword(boolean isV3) {
         if (authentication == null) {
             return false;

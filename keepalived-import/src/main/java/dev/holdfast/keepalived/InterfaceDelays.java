@@ -8,7 +8,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The lines of {@code interface_up_down_delays}: a name, the down delay, and the up delay if it differs. */
+/**
+ * Converts the {@code interface_up_down_delays} block. Each line has an interface name, a down delay in seconds, and
+ * optionally a different up delay.
+ */
 final class InterfaceDelays {
     private static final int MAX_SECONDS = 255;
 

@@ -61,7 +61,7 @@ public final class KeepalivedImporter {
      */
     public static ImportResult importFile(Path file, String configId) throws ConfigException {
         Set<ConfigWarning> warnings = new LinkedHashSet<>();
-        // The result may be for another host, so keep the scripts that this host can't run.
+        // The result may be for another host, so keep the scripts that this host cannot run.
         ImportResult imported = validateWithScripts(convert(file, configId, (program, user) -> {
             ScriptPermissionCheck.whyCannotRun(program, user)
                     .ifPresent(reason -> warnings.add(keptScriptWarning(file, reason)));
@@ -82,12 +82,12 @@ public final class KeepalivedImporter {
                         + " without a weight");
     }
 
-    /** As {@link #importFile}, but drops the scripts that this host can't run, as keepalived does. */
+    /** Like {@link #importFile}, but drops the scripts that this host cannot run, as keepalived does. */
     public static ImportResult importForThisHost(Path file) throws ConfigException {
         return validateWithScripts(convert(file, defaultConfigId()));
     }
 
-    /** Converts a file and its includes for this host. Like keepalived, ignores scripts that the host can't run. */
+    /** Converts a file and its includes for this host. Like keepalived, ignores scripts that the host cannot run. */
     static ConversionResult convert(Path file, String configId) throws ConfigException {
         return convert(file, configId, ScriptPermissionCheck::whyCannotRun);
     }
@@ -133,7 +133,7 @@ public final class KeepalivedImporter {
         return load(conversion, new HoconLoader(Map.of(), () -> "localhost").forCheck());
     }
 
-    /** Loads a converted keepalived.conf; faults, warnings and positions are those of the original. */
+    /** Loads a converted keepalived.conf, and maps all faults, warnings and positions back to the original file. */
     static LoadedConfig load(ConversionResult conversion, HoconLoader loader) throws ConfigException {
         boolean syntaxError = conversion.faults().stream().anyMatch(fault -> fault.reason() == FaultReason.SYNTAX);
         if (syntaxError) {
@@ -169,7 +169,7 @@ public final class KeepalivedImporter {
                     warning.key().map(conversion::label),
                     warning.text()));
         }
-        // Warnings that can affect addresses come first, and those about unsupported features last.
+        // Warnings that can affect a VIP come first, and those about unsupported features last.
         warnings.sort(
                 Comparator.comparing((ConfigWarning warning) -> warning.reason() == WarningReason.UNSUPPORTED_KEYWORD)
                         .thenComparing(warning -> warning.reason() != WarningReason.KEEPALIVED_QUIRK)

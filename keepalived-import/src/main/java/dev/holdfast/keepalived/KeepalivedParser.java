@@ -12,8 +12,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Parses the lines from {@link Preprocessor}: one statement per line, blocks in braces on the same or the next line,
- * quotes. It asks {@link Keywords} which keywords open a block or take a command.
+ * Parses the lines from {@link Preprocessor} into a tree of {@link Statement}s. Each line is one statement, and may
+ * open a block with a brace on the same line or the next. Missing and extra braces are handled as in keepalived, for
+ * which this class asks {@link Keywords} whether a keyword opens a block.
  */
 final class KeepalivedParser {
     private static final int MAX_DEPTH = 32;
@@ -27,7 +28,7 @@ final class KeepalivedParser {
     private final Node root = new Node(new Position("", 0), NO_KEYWORD, List.of());
     private final Deque<Node> openNodes = new ArrayDeque<>();
 
-    /** A statement that may still get a block. */
+    /** A mutable statement, whose block is still being parsed or may follow on the next line. */
     private static final class Node {
         final Position at;
         final String keyword;
@@ -96,7 +97,7 @@ final class KeepalivedParser {
         char quote = NO_QUOTE;
         for (int i = 0; i < line.length(); i++) {
             char c = line.charAt(i);
-            // Scripts are quoted as in a shell, with escapes; all other values use only double quotes.
+            // Commands are quoted and escaped as in a shell. All other values only support double quotes.
             boolean inCommand =
                     !words.isEmpty() && Keywords.takesCommand(words.getFirst().text());
             if (c == '\\' && i + 1 < line.length() && inCommand) {
@@ -113,7 +114,7 @@ final class KeepalivedParser {
                 }
             } else if (c == '"' || (inCommand && c == '\'')) {
                 if (!inCommand) {
-                    // A password such as ab"cd" is two words, of which the first counts.
+                    // A password such as ab"cd" is read as two words, and only the first is used.
                     addWord(words, word, inWord, quoted);
                 }
                 quote = c;
@@ -152,7 +153,7 @@ final class KeepalivedParser {
         addStatement(at, words);
     }
 
-    /** The braces of an undefined {@code ${NAME}} are part of the word. */
+    /** Returns whether the character opens or closes a block. The braces of an undefined {@code ${NAME}} do not. */
     private static boolean isBrace(char c, StringBuilder word) {
         return (c == '{' || c == '}') && !(word.length() > 0 && word.charAt(0) == '$');
     }
@@ -222,7 +223,7 @@ final class KeepalivedParser {
                             + " and what follows it is ignored, as in keepalived");
             return;
         }
-        // Not in global_defs: there a stray { makes keepalived skip the blocks below.
+        // global_defs is an exception, because a stray { there makes keepalived skip the blocks that follow.
         if (Keywords.blockOf(outer.keyword).isPresent()
                 && !outer.keyword.equals("global_defs")
                 && !Keywords.opensBlock(outer.keyword, owner.keyword)) {
@@ -249,13 +250,13 @@ final class KeepalivedParser {
         diagnostics.warnQuirk(new Source(at, label), text);
     }
 
-    // The line itself is never shown: it may hold a password.
+    /** Reports a syntax error without quoting the line, because it may contain a password. */
     private void fault(Position at, String accepted) {
         diagnostics.fault(FaultReason.SYNTAX, at, "", "", accepted);
     }
 
     /**
-     * Reads one escape of a quoted command.
+     * Decodes one escape sequence in a command.
      *
      * @param text the line
      * @param backslash the index of the backslash, which is not the last character
@@ -284,6 +285,9 @@ final class KeepalivedParser {
         return at + 1;
     }
 
+    /**
+     * Returns the index after the ASCII digits that start at {@code from}, of which at most {@code maxDigits} count.
+     */
     private static int endOfDigits(String text, int from, int maxDigits, int radix) {
         int end = from;
         while (end < text.length()

@@ -8,8 +8,9 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
- * A line that keepalived reads once for each value: {@code ~SEQ(NAME, [START, [STEP,]] END)}, {@code ~SEQx} for hexadecimal
- * ones, {@code ~LST(NAME, VALUE, ...)} and {@code ~LST({NAME, ...}, {VALUE, ...}, ...)}.
+ * Expands keepalived's loops, which repeat a line once for each value of a variable. The forms are {@code ~SEQ(NAME,
+ * [START, [STEP,]] END)}, {@code ~SEQx} for hexadecimal values, {@code ~LST(NAME, VALUE, ...)} and {@code ~LST({NAME,
+ * ...}, {VALUE, ...}, ...)}.
  */
 final class LoopExpansion {
     private static final Pattern SEQUENCE =
@@ -21,9 +22,9 @@ final class LoopExpansion {
     private LoopExpansion() {}
 
     /**
-     * The definitions of each iteration, such as {@code $NAME=1}; none if it is malformed.
+     * Returns the variable definitions for each iteration, such as {@code $NAME=1}; empty if the loop is malformed.
      *
-     * @param head the line up to the closing bracket, without it
+     * @param head the text before the closing parenthesis
      */
     static List<List<String>> iterations(String head) {
         Matcher sequence = SEQUENCE.matcher(head);

@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** A block of keepalived.conf that has a name, and becomes a HOCON object of that name. */
+/** The base class for the named blocks of a keepalived.conf. Each becomes a HOCON object with the same name. */
 abstract sealed class NamedSection permits InstanceSection, GroupSection, ScriptSection {
     final Diagnostics diagnostics;
     final ValueParser values;
@@ -20,10 +20,6 @@ abstract sealed class NamedSection permits InstanceSection, GroupSection, Script
     private final String name;
     private final Map<Position, String> omissions = new TreeMap<>();
 
-    /**
-     * @param block the kind of block
-     * @param name what the user calls it
-     */
     NamedSection(Diagnostics diagnostics, ValueParser values, Block block, String name, Statement section) {
         this.diagnostics = diagnostics;
         this.values = values;
@@ -32,7 +28,7 @@ abstract sealed class NamedSection permits InstanceSection, GroupSection, Script
         this.header = new Source(section.at(), section.keyword() + " " + name);
     }
 
-    /** To be called once by the constructor of each kind. */
+    /** Reads all lines of the block. Each subclass calls this once, from its constructor. */
     final void readAll(Statement section) {
         for (Statement statement : section.inner()) {
             String label = header.label() + ": " + statement.keyword();
@@ -43,10 +39,10 @@ abstract sealed class NamedSection permits InstanceSection, GroupSection, Script
         }
     }
 
-    /** Reads one keyword; false if it has no counterpart. */
+    /** Reads one line of the block; returns false if its keyword has no equivalent. */
     abstract boolean read(Statement statement, String label, Source source);
 
-    /** Warns about a keyword without a counterpart, and notes it for a comment in the HOCON. */
+    /** Warns about a keyword that has no equivalent, and records it for a comment in the HOCON. */
     final void skip(Position at, String label, Block within, String keyword) {
         diagnostics.warnIgnoredKeyword(at, label, within, keyword);
         omissions.put(at, keyword);
@@ -56,7 +52,7 @@ abstract sealed class NamedSection permits InstanceSection, GroupSection, Script
         item.ifPresent(found -> diagnostics.putOnce(settings, key, found));
     }
 
-    /** Opens the HOCON object, below comments that say where it comes from and what was left out. */
+    /** Opens the HOCON object, after comments that give the block's original line and its unconverted keywords. */
     final void open(HoconWriter writer) {
         writer.comment(header.label() + ", " + diagnostics.describePosition(header.position()));
         diagnostics.writeOmissionComments(writer, omissions);

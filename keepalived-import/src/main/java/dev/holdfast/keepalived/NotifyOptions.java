@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** The {@code notify} lines of an instance or a sync group. */
+/** Converts the {@code notify} lines of an instance or a sync group to hooks. */
 final class NotifyOptions {
     private static final String RIVAL_GONE = "rival-gone";
     private static final List<String> KEYS = List.of("any", "master", "backup", "fault", "stop", RIVAL_GONE);
@@ -17,7 +17,7 @@ final class NotifyOptions {
     private final Optional<Item> user;
     private final Map<String, Item> hooks = new HashMap<>();
 
-    /** @param user the default user of the hooks */
+    /** Creates an empty set of hooks, which run as {@code user} unless a line names another user. */
     NotifyOptions(Diagnostics diagnostics, ValueParser values, Optional<Item> user) {
         this.diagnostics = diagnostics;
         this.values = values;

@@ -16,9 +16,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Prepares the lines of a keepalived.conf: removes comments, joins continued definitions, drops lines for
- * other hosts ({@code @id}), replaces variables and reads included files. Bounded in depth, number and length, so that no file
- * can make it run for ever.
+ * Prepares the lines of a keepalived.conf for {@link KeepalivedParser}. It removes comments, drops the conditional
+ * {@code @id} lines for other hosts, expands variables and loops, and reads included files. A {@link WorkLimit} ensures
+ * that this terminates for any input.
  */
 final class Preprocessor {
     /** The cost of a line in addition to its length, so that the number of lines is bounded too. */
@@ -35,7 +35,9 @@ final class Preprocessor {
     private static final Pattern BOUNDS = Pattern.compile("(\\d{1,18})?(?:\\s+(\\d{1,18}))?");
     private static final Pattern INCLUDE = Pattern.compile("include([rmwba]?)\\s+(.*)", Pattern.DOTALL);
     private static final Pattern LOOP = Pattern.compile("~(?:SEQx?|LST)\\b.*", Pattern.DOTALL);
-    /** Template braces count only before the first quote, because a command may contain them. */
+    /**
+     * Matches a line of an unrendered template. Braces after a quote do not count, because a command may contain them.
+     */
     private static final Pattern TEMPLATE = Pattern.compile("[^\"'#!]*\\{[{%].*", Pattern.DOTALL);
 
     private final String file;
@@ -46,11 +48,13 @@ final class Preprocessor {
     private final List<Line> lines = new ArrayList<>();
     private final SortedSet<Position> linesForOtherHosts = new TreeSet<>();
     private final SplittableRandom random;
+    /** Whether the file has set {@code random_seed} so far. */
     private boolean seeded;
+
     private final WorkLimit limit = new WorkLimit();
     private boolean limitReported;
 
-    /** The value of a variable. A multi-line value is replaced only at the end of a line. */
+    /** The value of a variable. A multiline value is replaced only at the end of a line. */
     private static final class Definition {
         final List<Line> lines = new ArrayList<>();
         final boolean multiline;
@@ -73,7 +77,7 @@ final class Preprocessor {
         return lines;
     }
 
-    /** The lines that were dropped because they are for other hosts. */
+    /** Returns the lines that were dropped because they are for other hosts. */
     SortedSet<Position> linesForOtherHosts() {
         return linesForOtherHosts;
     }
@@ -104,7 +108,7 @@ final class Preprocessor {
                     ? uncommented.substring(0, uncommented.length() - 1).stripTrailing()
                     : uncommented;
             if (openDefinition != null) {
-                // An empty line ends a value, one with only a comment does not.
+                // An empty line ends a multiline value, but a line that contains only a comment does not.
                 if (!uncommented.isEmpty()) {
                     openDefinition.lines.add(new Line(at, content));
                 }
@@ -126,7 +130,7 @@ final class Preprocessor {
         }
     }
 
-    /** Also strips whitespace. {@code \#} and {@code \!} do not start a comment. */
+    /** Removes the comment and the surrounding whitespace. {@code \#} and {@code \!} do not start a comment. */
     private static String withoutComment(String line) {
         StringBuilder text = new StringBuilder();
         boolean quoted = false;
@@ -175,7 +179,7 @@ final class Preprocessor {
                 continue;
             }
             seeded |= next.text().startsWith("random_seed");
-            // What follows a brace is a line of its own, with its own condition.
+            // The text after a brace is processed as a separate line, so it can have its own @id condition.
             int cut = indexAfterFirstBrace(next.text());
             lines.add(new Line(next.at(), next.text().substring(0, cut)));
             if (cut < next.text().length()) {
@@ -189,7 +193,7 @@ final class Preprocessor {
             return;
         }
         limitReported = true;
-        // A syntax error, because the rest of the file is not usable.
+        // Report a syntax error, which hides the misleading errors that the unread rest of the file would cause.
         diagnostics.fault(
                 FaultReason.SYNTAX,
                 at,
@@ -199,7 +203,10 @@ final class Preprocessor {
                         + " to itself");
     }
 
-    /** One line with its variables replaced; null if nothing is left of it. Pushes further lines onto {@code work}. */
+    /**
+     * Expands the variables of a line. Returns null if the line is consumed, as a definition is, or if it is replaced
+     * by the lines of a loop or a multiline variable, which are pushed onto {@code work}.
+     */
     private @Nullable Line expand(String name, Line line, Deque<Line> work) {
         Position at = line.at();
         String text = line.text().strip();
@@ -255,7 +262,7 @@ final class Preprocessor {
         return null;
     }
 
-    /** Pushes the text after the closing bracket onto {@code work}, once for each value. */
+    /** Pushes the text after the closing parenthesis onto {@code work}, once for each value. */
     private void expandLoop(String name, Position at, String text, Deque<Line> work) {
         int close = text.indexOf(')');
         String head = close < 0 ? "" : text.substring(0, close);
@@ -280,7 +287,7 @@ final class Preprocessor {
         }
     }
 
-    /** A variable's use. */
+    /** A reference to a variable: its range in the line, and the value that replaces it. */
     private record Replacement(int start, int end, Definition value) {
         /** Replaces the variable in the text with its single-line value. */
         String applyTo(String text) {
@@ -290,6 +297,7 @@ final class Preprocessor {
         }
     }
 
+    /** Returns the first reference to a defined variable in the text, or null if there is none. */
     private @Nullable Replacement findReplacement(String name, Position at, String text) {
         Matcher use = VARIABLE_USE.matcher(text);
         while (use.find()) {
@@ -329,7 +337,7 @@ final class Preprocessor {
         return definition;
     }
 
-    /** {@code ${_RANDOM [MIN [MAX]]}}; null if the bounds are not numbers. */
+    /** Returns the value of {@code ${_RANDOM [MIN [MAX]]}}, or null if the bounds are not numbers. */
     private @Nullable String nextRandom(Position at, String parameter) {
         Matcher bounds = BOUNDS.matcher(parameter);
         if (!bounds.matches()) {
@@ -386,6 +394,7 @@ final class Preprocessor {
         return applies;
     }
 
+    /** Returns the index after the first brace that opens or closes a block, or the length if there is none. */
     private static int indexAfterFirstBrace(String text) {
         char quote = '\0';
         for (int i = 0; i < text.length(); i++) {
@@ -405,10 +414,10 @@ final class Preprocessor {
     }
 
     /**
-     * One line of a keepalived.conf or of what it includes.
+     * A line of a keepalived.conf or of an included file.
      *
-     * @param at its file and line
-     * @param text without comment, condition and variables; no blanks around it
+     * @param at the file and line number
+     * @param text the text without its comment, its condition and surrounding whitespace, and with variables expanded
      */
     record Line(Position at, String text) {}
 }

@@ -6,13 +6,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Protocol options such as {@code strict_mode}, of one instance or of {@code global_defs}. */
+/** Converts the protocol options of one instance or of {@code global_defs}, such as {@code strict_mode}. */
 final class ProtocolOptions {
     private static final String DOWN_TIMER = "down-timer-adverts";
     private static final String CHECKSUM = "v3-checksum-as-v2";
     private static final List<String> KEYS = List.of(
             "strict", "skip-check-adv-addr", "lower-prio-no-advert", "higher-prio-send-advert", DOWN_TIMER, CHECKSUM);
-    /** A key of {@code unicast}, which is written there. */
+    /** This key belongs in the {@code unicast} section, so {@link TransportOptions} writes it. */
     private static final String PEERS_ONLY = "peers-only";
 
     private static final Map<String, String> GLOBAL_KEYWORDS = Map.of(
@@ -43,12 +43,10 @@ final class ProtocolOptions {
         this.keywords = keywords;
     }
 
-    /** For {@code global_defs}. */
     static ProtocolOptions global(Diagnostics diagnostics, ValueParser values) {
         return new ProtocolOptions(diagnostics, values, GLOBAL_KEYWORDS);
     }
 
-    /** For an instance. */
     static ProtocolOptions ofInstance(Diagnostics diagnostics, ValueParser values) {
         return new ProtocolOptions(diagnostics, values, INSTANCE_KEYWORDS);
     }
@@ -64,17 +62,19 @@ final class ProtocolOptions {
         return true;
     }
 
-    /** Whether an instance is strict, by its own setting or the global one. */
+    /** Returns whether the instance is in strict mode, through its own setting or the global one. */
     boolean isStrict(ProtocolOptions global) {
         return isEnabled("strict", global);
     }
 
-    /** The line {@code vrrp_strict off}, if that is why an instance is not strict. */
+    /**
+     * Returns the line {@code vrrp_strict off}, if that is why the instance is not strict. Call this only if it is not.
+     */
     Optional<Item> globalStrictOff(ProtocolOptions global) {
         return settings.containsKey("strict") ? Optional.empty() : Optional.ofNullable(global.settings.get("strict"));
     }
 
-    /** Whether a unicast instance accepts advertisements only from its peers. */
+    /** Returns whether a unicast instance accepts advertisements only from its peers. */
     boolean acceptsPeersOnly(ProtocolOptions global) {
         return isEnabled(PEERS_ONLY, global);
     }

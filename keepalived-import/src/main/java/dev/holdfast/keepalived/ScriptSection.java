@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.BiFunction;
 
-/** One {@code vrrp_script}. */
+/** Converts a {@code vrrp_script} block. */
 final class ScriptSection extends NamedSection {
     private static final List<String> KEYS =
             List.of("command", "interval", "timeout", "rise", "fall", "weight", "reverse", "init", "user");
@@ -16,8 +16,10 @@ final class ScriptSection extends NamedSection {
     private Optional<String> program = Optional.empty();
 
     /**
-     * @param scriptUser the default user
-     * @param hostCheck {@link ImportContext#cannotRun}
+     * Reads the block.
+     *
+     * @param scriptUser the user that runs the script unless the block names one
+     * @param hostCheck see {@link ImportContext#cannotRun}
      */
     ScriptSection(
             Diagnostics diagnostics,

@@ -11,17 +11,23 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** Converts the command line of a script or hook to a list of words. A shell runs it if it has pipes or redirections. */
+/**
+ * Converts the command line of a script or hook to a HOCON list of words. A command that uses shell syntax, such as a
+ * pipe or a redirection, is wrapped in {@code sh -c}.
+ */
 final class ShellCommandConverter {
-    /** Pipes, lists, redirections, substitutions and globs. The ? and the ampersand of a URL do not count. */
+    /** Matches pipes, lists, redirections, substitutions and globs, but not the ? and the ampersand of a URL. */
     private static final Pattern SHELL_SYNTAX = Pattern.compile("[|;<>`*]|\\$\\(|&&|&(\\s|$)|\\s/\\S*[?\\[]");
 
-    /** Debian's /bin/sh misreads these: a check that redirects both outputs in this way would always pass. */
+    /**
+     * Matches syntax that needs bash. With Debian's /bin/sh, a check that redirects both outputs with bash's shorthand
+     * would run in the background and always pass.
+     */
     private static final Pattern BASH_SYNTAX = Pattern.compile("&>|/dev/(tcp|udp)/|\\[\\[ ");
 
     private static final Pattern QUOTED = Pattern.compile("'[^']*'|\"[^\"]*\"|\\\\.");
 
-    /** As in HAProxy's {@code /stats;csv}. */
+    /** Matches a URL whose semicolon does not separate commands, as in HAProxy's {@code /stats;csv}. */
     private static final Pattern URL_PARAMETER =
             Pattern.compile("(://[^\\s;]{1,500});(?=(csv|json|up|norefresh)\\b)[\\w;]+");
 
@@ -53,7 +59,7 @@ final class ShellCommandConverter {
             argv.addAll(List.of(shell, "-c", line));
         } else {
             if (words.getFirst().indexOf('/') < 0) {
-                // keepalived searches PATH for such a name; env does the same on any host.
+                // keepalived searches PATH for a bare name. Holdfast requires an absolute path, so env does the search.
                 argv.add("/usr/bin/env");
             }
             argv.addAll(words);

@@ -3,9 +3,9 @@ package dev.holdfast.keepalived;
 import dev.holdfast.config.report.Position;
 
 /**
- * Where a key of the HOCON comes from.
+ * The line of a keepalived.conf that a HOCON value comes from.
  *
- * @param position its file and line
- * @param label the keyword and the blocks around it, for example {@code vrrp_instance VI_1: priority}
+ * @param position the file and line number
+ * @param label the keyword with its enclosing blocks, such as {@code vrrp_instance VI_1: priority}
  */
 record Source(Position position, String label) {}

@@ -6,12 +6,12 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A line of keepalived.conf, with the block that follows it.
+ * A parsed line of a keepalived.conf, with the block that it opens.
  *
- * @param at where it begins
- * @param keyword its first word
- * @param arguments the other words
- * @param block the statements between its braces; null without braces
+ * @param at the file and line number
+ * @param keyword the first word
+ * @param arguments the remaining words
+ * @param block the statements between the braces; null if the line opens no block
  */
 record Statement(
         Position at,
@@ -23,26 +23,26 @@ record Statement(
         block = block == null ? null : List.copyOf(block);
     }
 
-    /** The statements between its braces; empty without braces. */
+    /** Returns the statements of the block; empty if there is no block. */
     List<Statement> inner() {
         return block == null ? List.of() : block;
     }
 
-    /** The arguments, without quotes. */
+    /** Returns the arguments without their quotes. */
     List<String> words() {
         return arguments.stream().map(Word::text).toList();
     }
 
-    /** The words of the line, without quotes. */
+    /** Returns the keyword and the arguments, without quotes and joined by spaces. */
     String text() {
         return arguments.stream().map(word -> " " + word.text()).collect(Collectors.joining("", keyword, ""));
     }
 
     /**
-     * One word.
+     * A word of a statement.
      *
-     * @param text without the quotes
-     * @param quoted whether any of it was quoted
+     * @param text the word without its quotes
+     * @param quoted whether any part of the word was quoted
      */
     record Word(String text, boolean quoted) {}
 }

@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 
-/** The {@code track_} blocks of an instance or a sync group. */
+/** Converts the {@code track_script} and {@code track_interface} blocks of an instance or a sync group. */
 final class TrackBlocks {
     private final Diagnostics diagnostics;
     private final ValueParser values;
@@ -46,7 +46,7 @@ final class TrackBlocks {
         return true;
     }
 
-    /** Adds the protection that {@code holdfast init} gives a new instance. */
+    /** Adds {@code track.swarm = auto}, which {@code holdfast init} also gives every new instance. */
     void trackSwarm(Source instance) {
         swarm = Optional.of(new Item("auto", instance));
     }
@@ -61,7 +61,9 @@ final class TrackBlocks {
         }
     }
 
-    /** Makes each failure a FAULT, as keepalived does in a group that has a member with priority 255. */
+    /**
+     * Sets all weights to 0, so that any failure causes FAULT. keepalived does this if a group member has priority 255.
+     */
     void clearWeights(String why) {
         scripts.replaceAll(script -> withoutWeight(script, why));
         interfaces.replaceAll(link -> withoutWeight(link, why));
@@ -79,7 +81,7 @@ final class TrackBlocks {
                 reference.name(), Optional.of("0"), reference.defaultWeight(), reference.reverse(), reference.source());
     }
 
-    /** Leaves out the instance's own interface: it is always tracked, and keepalived ignores a weight of it. */
+    /** Drops the instance's own interface, which is always tracked. keepalived ignores its weight too. */
     void removeOwnInterface(String ownInterface) {
         interfaces.removeIf(reference -> {
             boolean own = HoconWriter.string(reference.name()).equals(ownInterface);
@@ -92,7 +94,7 @@ final class TrackBlocks {
         });
     }
 
-    /** Reads the lines of a block: a name, and {@code weight NUMBER [reverse]} if it has its own. */
+    /** Reads a block in which each line has the form {@code NAME [weight NUMBER [reverse]]}. */
     private void readReferences(Statement statement, String label, List<Reference> into) {
         boolean isScript = statement.keyword().equals("track_script");
         for (Statement entry : values.entries(statement, label)) {
@@ -121,13 +123,20 @@ final class TrackBlocks {
         }
     }
 
-    /** keepalived resolves names while it reads the file, so it does not find a script that is defined later. */
+    /**
+     * Returns the reason why keepalived does not track a script, or empty if it does. keepalived resolves names while
+     * it reads the file, so it does not find a script that is defined later.
+     */
     private Optional<String> whyUntracked(String script) {
         ScriptSection definition = definitions.get(script);
         return definition == null ? Optional.of("it is not defined above this line") : definition.cannotRun();
     }
 
-    /** @param addressesText the addresses of the instance or group, as text for warnings */
+    /**
+     * Writes the {@code track} section, and warns about the entries that keepalived ignores.
+     *
+     * @param addressesText describes the VIPs of the instance or group in those warnings
+     */
     void write(HoconWriter writer, String addressesText) {
         for (Ignored reference : ignored) {
             diagnostics.warnQuirk(

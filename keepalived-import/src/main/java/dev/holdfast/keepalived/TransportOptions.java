@@ -16,7 +16,9 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** An instance's transport: the {@code unicast_} and {@code mcast_} lines. */
+/**
+ * Converts an instance's {@code unicast_} and {@code mcast_} lines to a {@code unicast} or {@code multicast} section.
+ */
 final class TransportOptions {
     private static final Set<String> PEER_OPTIONS = Set.of("min_ttl", "max_ttl");
 
@@ -55,7 +57,7 @@ final class TransportOptions {
                 readPeers(statement, label);
             }
             case "old_unicast_checksum" -> {
-                // "never" is our default, and keepalived ignores any other argument.
+                // "never" is Holdfast's default, and keepalived ignores any other argument.
                 if (statement.arguments().isEmpty()) {
                     oldChecksum = new Item("true", new Source(statement.at(), label));
                 }
@@ -81,7 +83,7 @@ final class TransportOptions {
                         item.source()));
     }
 
-    /** Reads the peers with their options, one a line. */
+    /** Reads a {@code unicast_peer} block, which has one peer and its options on each line. */
     private void readPeers(Statement statement, String label) {
         for (Statement entry : values.entries(statement, label)) {
             Map<String, String> limits = new HashMap<>();
@@ -114,7 +116,9 @@ final class TransportOptions {
         return true;
     }
 
-    /** False for a typo or a host name; keepalived does not resolve names. */
+    /**
+     * Returns whether the text is an IP address of the family. A host name is not, and keepalived does not resolve it.
+     */
     private static boolean isLiteral(String address, IpFamily family) {
         try {
             return IpAddress.parse(address).family() == family;
@@ -123,7 +127,10 @@ final class TransportOptions {
         }
     }
 
-    /** Returns the group if it is a multicast address of the family (IPv6: link-local); otherwise warns. */
+    /**
+     * Returns the group if it is a multicast address of the family, and link-local for IPv6. Otherwise warns and
+     * returns empty.
+     */
     static Optional<Item> validateGroup(Diagnostics diagnostics, Optional<Item> group, IpFamily family) {
         Optional<Item> usable = group.filter(item -> {
             String address = item.rendered().replace("\"", "");
@@ -144,7 +151,7 @@ final class TransportOptions {
     /**
      * Writes the unicast or multicast block.
      *
-     * @param family that of the virtual addresses
+     * @param family the address family of the VIPs
      * @param peersOnly whether to accept advertisements only from peers; a peer's TTL limit implies this
      */
     void write(
@@ -188,7 +195,7 @@ final class TransportOptions {
             writer.putList("peers", peers.stream().map(this::render).toList());
             writer.putIfSet("ttl", ttl);
             writer.putIfSet("old-checksum", oldChecksum);
-            // keepalived accepts any sender, so hosts that don't list each other still have one MASTER.
+            // keepalived accepts any sender, so hosts that do not list each other still elect one MASTER.
             if (!peersOnly && peers.stream().allMatch(peer -> peer.limits().isEmpty())) {
                 writer.put("peers-only", new Item("false", unicast));
             }
@@ -213,7 +220,10 @@ final class TransportOptions {
         }
     }
 
-    /** Only the MASTER sends, so advertisements to a virtual or loopback address never leave the host. */
+    /**
+     * Returns whether the peer is a VIP or a loopback address, and warns if so. Only the MASTER sends advertisements,
+     * so those to such a peer would never leave the host.
+     */
     private boolean isLocal(Peer peer, List<String> virtualAddresses) {
         IpAddress address = IpAddress.parse(peer.address());
         boolean local = address.toInetAddress().isLoopbackAddress()

@@ -15,7 +15,11 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Converts values to HOCON. The loader checks those that are not checked here. */
+/**
+ * Reads the values of statements as keepalived does, and converts them to HOCON. A method that finds no usable value
+ * reports that to {@link Diagnostics} and returns empty. Values that are not validated here are validated when the
+ * HOCON is loaded.
+ */
 final class ValueParser {
     private static final Set<String> TRUE = Set.of("true", "on", "yes");
     private static final Set<String> FALSE = Set.of("false", "off", "no");
@@ -25,7 +29,9 @@ final class ValueParser {
 
     private static final Range GARP_RANGE = new Range("0", "999999999", true, "");
 
-    /** keepalived's ranges. It replaces or ignores a number outside its range, and never clamps it. */
+    /**
+     * The valid range of each numeric keyword. keepalived replaces or ignores a number outside it, and never clamps it.
+     */
     private static final Map<String, Range> RANGES = Map.ofEntries(
             Map.entry("priority", new Range("1", "255", false, "100")),
             Map.entry("version", new Range("2", "3", true, "")),
@@ -42,7 +48,7 @@ final class ValueParser {
             Map.entry("startup_delay", new Range("0", "4294", true, "")),
             Map.entry("garp_interval", new Range("0", "4294", true, "")),
             Map.entry("gna_interval", new Range("0", "4294", true, "")),
-            // Before 2.3.2 keepalived has no fractions here, and reads 0.5 as 1.
+            // Before version 2.3.2, keepalived does not support fractions here, and reads 0.5 as 1.
             Map.entry("interval", new Range("0.01", "4294", true, "1")),
             Map.entry("timeout", new Range("0.01", "4294", true, "")),
             Map.entry("rise", new Range("1", "999999999", true, "1")),
@@ -54,10 +60,11 @@ final class ValueParser {
     /**
      * The values that keepalived accepts for a number.
      *
-     * @param ignoresSuffix whether it ignores text after the digits
+     * @param ignoresSuffix whether keepalived ignores text after the digits
      * @param fallback the replacement for an invalid value; empty if the line is ignored
      */
     private record Range(String min, String max, boolean ignoresSuffix, String fallback) {
+        /** Returns the number that keepalived uses for the text, or an empty string if it ignores the line. */
         String effectiveValue(String written, Pattern syntax) {
             String text = written.replaceFirst("^\\+", "").replaceFirst("^\\.", "0.");
             // Where keepalived ignores a suffix, it reads a word as 0.
@@ -84,14 +91,14 @@ final class ValueParser {
         return name.substring(0, Math.min(name.length(), MAX_NAME_LENGTH));
     }
 
-    /** The one word after a keyword, without a trailing comma; empty and reported if there is none. */
+    /** Reads the single word after a keyword, and drops a trailing comma unless the word is quoted. */
     Optional<String> word(Statement statement, String label) {
         Optional<String> word = verbatim(statement, label);
         return word.map(
                 text -> statement.arguments().getFirst().quoted() ? text : withoutComma(text, statement.at(), label));
     }
 
-    /** The one word after a keyword, unchanged. */
+    /** Reads the single word after a keyword, exactly as written. */
     Optional<String> verbatim(Statement statement, String label) {
         if (hasBlock(statement, label)) {
             return Optional.empty();
@@ -106,7 +113,7 @@ final class ValueParser {
         return Optional.of(statement.arguments().getFirst().text());
     }
 
-    /** Whether the statement has an unexpected block; reports it as a fault. */
+    /** Returns whether a statement that takes a value has a block instead, and reports a fault if so. */
     boolean hasBlock(Statement statement, String label) {
         if (statement.block() == null) {
             return false;
@@ -115,7 +122,7 @@ final class ValueParser {
         return true;
     }
 
-    /** The statements of a block; none, and reported, if there is no block. */
+    /** Returns the statements of a block, and reports a fault if the block is missing. */
     List<Statement> block(Statement statement, String label) {
         if (statement.block() == null) {
             diagnostics.fault(FaultReason.MISSING, statement.at(), label, "", "a block { ... }");
@@ -127,14 +134,18 @@ final class ValueParser {
         return statement.block();
     }
 
-    /** The lines of a block that is a list. A line with a block of its own is reported and left out. */
+    /**
+     * Returns the entries of a block that is a list. An entry that opens a block of its own is reported and skipped.
+     */
     List<Statement> entries(Statement statement, String label) {
         return block(statement, label).stream()
                 .filter(entry -> !hasBlock(entry, label))
                 .toList();
     }
 
-    /** keepalived's {@code [<BOOL>]}: no value means on; an unknown value gets a warning. */
+    /**
+     * Reads an optional boolean. A keyword without a value means true, and an unknown value is ignored with a warning.
+     */
     Optional<Item> flag(Statement statement, String label) {
         Source source = new Source(statement.at(), label);
         if (statement.arguments().isEmpty()) {
@@ -181,7 +192,7 @@ final class ValueParser {
         return item;
     }
 
-    /** The number as keepalived reads it; unchanged if the keyword has no range. */
+    /** Returns the number that keepalived would use, or the word as written if the keyword has no known range. */
     private Optional<String> effectiveNumber(Statement statement, String label, Pattern syntax) {
         Range range = RANGES.get(statement.keyword().replaceFirst("^vrrp_", ""));
         return range == null
@@ -202,9 +213,10 @@ final class ValueParser {
     }
 
     /**
-     * Parses a weight.
+     * Parses a weight, and clamps it to Holdfast's range.
      *
-     * @param max the largest that keepalived accepts there; it ignores a larger weight, but not its line
+     * @param max the largest weight that keepalived accepts in this place; it ignores a larger one, but still uses the
+     *     rest of the line
      */
     Optional<String> weight(String text, int max, Source source) {
         return effectiveNumber(new Range(String.valueOf(-max), String.valueOf(max), true, ""), text, INTEGER, source)
@@ -216,12 +228,12 @@ final class ValueParser {
                 .map(text -> new Item(number(text), new Source(statement.at(), label)));
     }
 
-    /** Returns a whole number as it is. Quotes anything else, so that the loader refuses it and names the key. */
+    /** Returns an integer unchanged. Quotes anything else, so that the loader rejects it and names the key. */
     static String number(String text) {
         return text.matches("-?(0|[1-9]\\d{0,8})") ? text : HoconWriter.quote(text);
     }
 
-    /** A number of seconds, fractions allowed; empty and reported if it is none. */
+    /** Reads a number of seconds, which may have a fraction. */
     Optional<Duration> seconds(Statement statement, String label) {
         Optional<String> word = effectiveNumber(statement, label, DECIMAL);
         if (word.isPresent() && !word.get().matches("\\d{1,7}(\\.\\d{1,6})?")) {
@@ -233,7 +245,7 @@ final class ValueParser {
                 text -> Duration.ofNanos(new BigDecimal(text).movePointRight(9).longValueExact()));
     }
 
-    /** The {@link #seconds} of a statement as a HOCON duration. */
+    /** Reads a number of {@link #seconds} as a HOCON duration. */
     Optional<Item> duration(Statement statement, String label) {
         return seconds(statement, label).map(seconds -> time(seconds, new Source(statement.at(), label)));
     }
@@ -242,7 +254,7 @@ final class ValueParser {
         return new Item(Durations.format(time), source);
     }
 
-    /** The command of {@code script}: its first word, which is the whole command if it is quoted. */
+    /** Reads the command of a {@code script} line. keepalived uses only the first word, so arguments need quotes. */
     Optional<Item> script(Statement statement, String label) {
         if (hasBlock(statement, label)) {
             return Optional.empty();
@@ -260,7 +272,7 @@ final class ValueParser {
         return ShellCommandConverter.convert(words.getFirst(), statement.at(), label, diagnostics);
     }
 
-    /** The command of a {@code notify} line: its first word, and the user who may follow. */
+    /** Reads a {@code notify} line, which has the form {@code COMMAND [USER [GROUP]]}. */
     Optional<Item> hook(Statement statement, String label) {
         if (hasBlock(statement, label)) {
             return Optional.empty();
@@ -275,7 +287,7 @@ final class ValueParser {
             return Optional.empty();
         }
         Optional<Item> command = ShellCommandConverter.convert(line, statement.at(), label, diagnostics);
-        // A path alone needs no list of words.
+        // Write a path without arguments as a string, which is easier to read than a list.
         Optional<Item> plain = line.matches("/[\\w./-]+")
                 ? command.map(item -> new Item(HoconWriter.quote(line), item.source()))
                 : command;
@@ -297,7 +309,7 @@ final class ValueParser {
                 new Item("{ command = " + item.rendered() + ", user = " + user.rendered() + " }", item.source()));
     }
 
-    /** Why a hook cannot run. */
+    /** Returns the reason why keepalived cannot run a hook, or empty if it can. */
     private static Optional<String> whyHookCannotRun(String line) {
         try {
             ShellWords.split(line);
@@ -312,7 +324,7 @@ final class ValueParser {
         return statement.arguments().size() == 2 ? Optional.of(user(statement, 0, label)) : string(statement, label);
     }
 
-    /** The user of a script: the argument at {@code index}. A group may follow. */
+    /** Returns the user at argument {@code index}, as {@code USER:GROUP} if a group follows. */
     private Item user(Statement statement, int index, String label) {
         String user = statement.arguments().get(index).text();
         if (statement.arguments().size() > index + 1) {

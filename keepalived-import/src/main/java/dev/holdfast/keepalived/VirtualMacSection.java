@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** {@code use_vmac} and {@code vmac_xmit_base} of one instance. */
+/** Converts the {@code use_vmac} and {@code vmac_xmit_base} lines of an instance. */
 final class VirtualMacSection {
     private static final String KEY = "virtual-mac";
     private static final int MAX_NAME_LENGTH = 15;
@@ -19,13 +19,15 @@ final class VirtualMacSection {
     private Optional<String> name = Optional.empty();
     private Optional<String> address = Optional.empty();
 
-    /** @param prefix the {@code vmac_prefix} for interface names, if set */
+    /**
+     * Creates the section. {@code prefix} is the global {@code vmac_prefix} for interface names, if the file sets one.
+     */
     VirtualMacSection(Diagnostics diagnostics, Optional<String> prefix) {
         this.diagnostics = diagnostics;
         this.prefix = prefix;
     }
 
-    /** {@code use_vmac [[name] NAME] [MAC] [netlink_notify_msg] [group GROUP]}. */
+    /** Reads {@code use_vmac [[name] NAME] [MAC] [netlink_notify_msg] [group GROUP]}. */
     void readUseVmac(Statement statement, Source source) {
         warnIfRepeated(useVmac, source);
         useVmac = source;
@@ -46,7 +48,6 @@ final class VirtualMacSection {
         }
     }
 
-    /** {@code vmac_xmit_base}. */
     void readXmitBase(Source source) {
         warnIfRepeated(xmitBase, source);
         xmitBase = source;
@@ -61,7 +62,7 @@ final class VirtualMacSection {
     /**
      * Writes the virtual MAC, if the instance has one.
      *
-     * @param virtualRouterId as written in the file
+     * @param virtualRouterId the ID as written in the file
      * @param ipv6 whether the instance uses IPv6
      */
     void write(HoconWriter writer, String virtualRouterId, boolean ipv6) {
@@ -87,13 +88,13 @@ final class VirtualMacSection {
         writer.close();
     }
 
-    /** Shortens the prefix if the name would be too long, as in keepalived. */
+    /** Returns the interface name for a prefix. Like keepalived, truncates the prefix if the name would be too long. */
     private static String prefixedName(String prefix, String virtualRouterId, boolean ipv6) {
         String end = (ipv6 ? "6." : ".") + virtualRouterId;
         return prefix.substring(0, Math.max(0, Math.min(prefix.length(), MAX_NAME_LENGTH - end.length()))) + end;
     }
 
-    /** Pads one-digit bytes, and appends the virtual router id if there are only five. */
+    /** Pads each byte to two digits, and appends the virtual router ID if the address has only five bytes. */
     private static String completeMac(String address, String virtualRouterId) {
         List<String> bytes = new ArrayList<>();
         for (String digits : address.split(":", 0)) {

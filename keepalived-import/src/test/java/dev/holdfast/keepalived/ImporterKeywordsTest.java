@@ -20,9 +20,10 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Checks that the importer knows every documented keepalived keyword, and drops none of them without a warning.
  */
 class ImporterKeywordsTest {
-    /** The keywords of keepalived.conf(5) from versions 2.2.7 to 2.4.3, one {@code BLOCK KEYWORD} pair per line. */
+    /** The line on which {@link #configurationWith} puts the keyword. */
     private static final int KEYWORD_LINE = 6;
 
+    /** The keywords of keepalived.conf(5) from versions 2.2.7 to 2.4.3, one {@code BLOCK KEYWORD} pair per line. */
     private static final Path MAN_PAGE = Path.of("src/test/resources/keepalived/keywords.txt");
 
     static List<String> keywordsOfTheManPage() throws IOException {

@@ -73,7 +73,7 @@ class ImporterSyntaxTest {
         Path file = write("keepalived.conf", text);
         ConfigException e =
                 catchThrowableOfType(ConfigException.class, () -> KeepalivedImporter.importFile(file, "cube01"));
-        assertThat(e).as("refusal of %s", text).isNotNull();
+        assertThat(e).as("rejection of %s", text).isNotNull();
         return e;
     }
 

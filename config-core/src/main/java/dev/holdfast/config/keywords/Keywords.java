@@ -57,7 +57,7 @@ public final class Keywords {
     /**
      * One keyword in one block.
      *
-     * @param note the equivalent or replacement in Holdfast, or the reason why the keyword is left out
+     * @param note the equivalent or replacement in Holdfast, or the reason why the keyword is ignored
      */
     public record Keyword(Block block, String name, Outcome outcome, String note) {}
 

@@ -4,8 +4,8 @@ import dev.holdfast.vrrp.engine.spec.AnnounceSpec;
 import java.time.Duration;
 
 /**
- * Reads the {@code announce} section of a VRRP instance, which controls the gratuitous ARP packets and IPv6
- * neighbor advertisements that a MASTER sends so that the network learns where the virtual addresses are.
+ * Reads the {@code announce} section of a VRRP instance, which controls the gratuitous ARP packets and IPv6 neighbor
+ * advertisements that a MASTER sends so that the network learns where the VIPs are.
  */
 final class AnnounceReader {
     private static final ValueType<Integer> COUNT = ValueType.integer(1, AnnounceSpec.MAX_REPEAT);

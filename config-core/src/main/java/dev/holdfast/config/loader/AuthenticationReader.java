@@ -17,9 +17,8 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Reads the {@code authentication} section of a VRRP instance for {@link InstanceReader}. Advertisements (VRRP's
- * heartbeat packets) can carry a plain-text password or an HMAC signature. Error messages never include a
- * password or a key.
+ * Reads the {@code authentication} section of a VRRP instance for {@link InstanceReader}. Advertisements can carry a
+ * plain-text password or an HMAC signature. Error messages never include a password or a key.
  */
 final class AuthenticationReader {
     // The ACCEPTED_ constants describe valid values in error messages.

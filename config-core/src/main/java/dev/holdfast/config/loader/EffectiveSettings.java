@@ -17,9 +17,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The healing and alert settings that are in effect on this host. Operators can change a few settings
- * ({@link SettingKey}) for the whole cluster with {@code holdfast set}. A value in the host's own file takes
- * precedence over the cluster-wide value, which takes precedence over the default.
+ * The self-healing and alert settings that are in effect on this host. Operators can change a few settings
+ * ({@link SettingKey}) for the whole cluster with {@code holdfast set}. A value in the host's own file takes precedence
+ * over the cluster-wide value, which takes precedence over the default.
  *
  * @param local records which of these settings the host's file overrides
  */
@@ -35,7 +35,7 @@ public record EffectiveSettings(SwarmConfig swarm, AlertsConfig alerts, LocalSet
         EffectiveSettings settings = new EffectiveSettings(file.swarm(), file.alerts(), file.local());
         for (ClusterSetting setting : cluster.settings()) {
             if (!file.local().overridden().contains(setting.key())) {
-                // A policy of a newer version may forbid healing.
+                // An unknown policy comes from a newer version and may forbid recovery, so fall back to observe.
                 EffectiveSettings fallback = setting.key() == SettingKey.POLICY
                         ? settings.with(SettingKey.POLICY, RecoveryPolicy.OBSERVE.label())
                         : settings;
@@ -99,7 +99,7 @@ public record EffectiveSettings(SwarmConfig swarm, AlertsConfig alerts, LocalSet
                 .orElseThrow(() -> new IllegalArgumentException("the policy must be guarded, manual or observe"));
     }
 
-    /** Parses the witnesses: the addresses that must be reachable before this host may heal the Swarm. */
+    /** Parses the witnesses: the addresses that must be reachable before this host may force a new cluster. */
     private List<Witness> parseWitnesses(String value) {
         try {
             return Stream.of(value.split("[,\\s]+", -1))
@@ -126,7 +126,10 @@ public record EffectiveSettings(SwarmConfig swarm, AlertsConfig alerts, LocalSet
         }
     }
 
-    /** Like {@link #parseAlertUrl}, but also rejects what only a host's own file may name. It does not ask DNS. */
+    /**
+     * Like {@link #parseAlertUrl}, but also rejects the URLs that are only allowed in a host's own file. It performs no
+     * DNS lookup.
+     */
     public static Optional<URI> parseSharedAlertUrl(String value) {
         Optional<URI> url = parseAlertUrl(value);
         if (url.filter(AlertsConfig.Webhook::isRestricted).isPresent()) {

@@ -83,7 +83,8 @@ final class HoconIncluder implements ConfigIncluder, ConfigIncluderFile, ConfigI
      * Creates the includer for one main text.
      *
      * @param name the file name to show in messages
-     * @param directory the base directory of includes; empty if the text does not come from a file and can't include any
+     * @param directory the base directory of includes; empty if the text does not come from a file and cannot include
+     *     any
      */
     static HoconIncluder of(String name, Optional<Path> directory) {
         return new HoconIncluder(name, directory, 0, new HashMap<>(), new AtomicInteger());

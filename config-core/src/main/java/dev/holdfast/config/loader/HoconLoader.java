@@ -106,7 +106,7 @@ public final class HoconLoader {
     }
 
     /**
-     * Loads a text that does not come from a file. It can't include files.
+     * Loads a text that does not come from a file. It cannot include files.
      *
      * @param name the file name to show in messages
      * @throws ConfigException with all faults

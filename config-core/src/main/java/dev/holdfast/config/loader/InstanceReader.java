@@ -32,11 +32,11 @@ import java.util.stream.Collectors;
 
 /**
  * Reads the {@code holdfast.vrrp} section for {@link HoconLoader}, above all its instances (virtual routers). It
- * delegates the subsections to other readers, and checks that no two instances share an address or a router ID.
- * It keeps state across instances, so each load needs a new reader.
+ * delegates the subsections to other readers, and checks that no two instances share a VIP or a virtual router ID. It
+ * keeps state across instances, so each load needs a new reader.
  */
 final class InstanceReader {
-    // An advertisement (VRRP's heartbeat packet) counts its addresses in one byte. For IPv6, the MTU of 1500 bytes is
+    // An advertisement counts its addresses in one byte. For IPv6, the MTU of 1500 bytes is
     // the
     // tighter limit.
     private static final int MAX_IPV4_ADDRESSES = 255;
@@ -131,7 +131,7 @@ final class InstanceReader {
         return Map.copyOf(delays);
     }
 
-    /** Returns the virtual addresses of all instances read so far. */
+    /** Returns the VIPs of all instances read so far. */
     Set<IpAddress> virtualAddresses() {
         return virtualAddresses;
     }
@@ -307,7 +307,7 @@ final class InstanceReader {
         }
     }
 
-    /** Registers the instance as the owner of an address, and reports a fault if the address already has an owner. */
+    /** Registers the instance as the owner of a VIP, and reports a fault if the VIP already has an owner. */
     private void claimAddress(ListItem<VipAddress> vip, String interfaceName, HoconSection section) {
         IpAddress address = vip.value().address();
         virtualAddresses.add(address);
@@ -323,7 +323,7 @@ final class InstanceReader {
         }
     }
 
-    /** Reads the time after which the kernel removes an address that the agent no longer renews; zero for never. */
+    /** Reads the time after which the kernel removes a VIP that the agent no longer renews; zero for never. */
     private static Duration readVipLifetime(HoconSection section, Duration automatic) {
         return section.read("vip-lifetime", ACCEPTED_LIFETIME, text -> switch (text.toLowerCase(Locale.ROOT)) {
             case "auto" -> automatic;

@@ -35,7 +35,7 @@ final class PeersReader {
         this.secretFiles = secretFiles;
     }
 
-    /** Reads the section. The virtual addresses move between hosts, so they are rejected as seeds. */
+    /** Reads the section. VIPs move between hosts, so they are rejected as seeds. */
     PeersConfig read(HoconSection peers, Set<IpAddress> virtualAddresses) {
         InetSocketAddress listen = peers.read("listen", SocketAddresses.ACCEPTED_LISTEN, SocketAddresses::parse);
         List<ClusterSecret> secrets = readSecrets(peers);

@@ -9,9 +9,8 @@ import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.wire.Authentication;
 
 /**
- * Reads the rarely used VRRP protocol options of an instance for {@link InstanceReader}. Most of them mirror
- * keepalived options about advertisements (VRRP's heartbeat packets). Strict mode rejects settings that deviate from
- * the RFCs.
+ * Reads the rarely used VRRP protocol options of an instance for {@link InstanceReader}. Most of them mirror keepalived
+ * options about advertisements. Strict mode rejects settings that deviate from the RFCs.
  */
 final class ProtocolOptionsReader {
     private static final String STRICT_MODE_SUFFIX = ", because strict mode is on";

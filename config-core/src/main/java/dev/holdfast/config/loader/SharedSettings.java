@@ -37,8 +37,8 @@ public final class SharedSettings {
             List.of("priority", "initial-state", "unicast.source", "multicast.source");
 
     /**
-     * The keys that make the agent run a program or post anywhere, that relax such checks, or that
-     * override what the managers have set.
+     * The keys that make the agent run a program or send data to a URL, that relax such checks, or that override what
+     * the managers have set.
      */
     private static final List<String> PRIVILEGED_KEYS = List.of(
             "alerts.command",
@@ -88,7 +88,8 @@ public final class SharedSettings {
 
     /**
      * Parses the {@link #toHocon()} received from a member. Includes are rejected and host-specific keys are removed,
-     * so the sender cannot choose this host's secrets or Docker socket. Nor can it read this host's environment.
+     * so the sender cannot choose this host's secrets or Docker socket. Environment variables are not substituted, so
+     * the sender cannot read them either.
      */
     public static SharedSettings parse(String text) throws ConfigException {
         return new SharedSettings(parse(text, Optional.empty(), ConfigResolveOptions.noSystem()))
@@ -100,7 +101,9 @@ public final class SharedSettings {
         return privilegedPaths().stream().map(this::describe).toList();
     }
 
-    /** Returns a line for each remaining setting that changes how this host heals, or what it connects to. */
+    /**
+     * Returns a line for each remaining setting that changes how this host recovers the Swarm, or what it connects to.
+     */
     public List<String> describeHealingAndChecks() {
         return withoutPrivilegedSettings().settings.entrySet().stream()
                 .map(Map.Entry::getKey)
@@ -112,7 +115,7 @@ public final class SharedSettings {
 
     private String describe(String path) {
         String value = settings.getValue(path).render(ConfigRenderOptions.concise());
-        // All of the URL but its host and port is a secret.
+        // Show only the host and port of the URL, because the rest is a secret.
         return path + " = "
                 + (path.equals(ALERT_URL) ? value.replaceFirst("://(?:[^/?#]*@)?([^/?#\"]*).*", "://$1/...\"") : value);
     }

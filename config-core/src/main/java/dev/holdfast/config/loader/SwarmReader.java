@@ -22,8 +22,8 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Reads the {@code holdfast.swarm} section for {@link HoconLoader}: how to reach the Docker daemon, and when to
- * heal a Swarm that has lost its quorum. {@link HealConfig} explains the individual settings.
+ * Reads the {@code holdfast.swarm} section for {@link HoconLoader}: how to reach the Docker daemon, and when to recover
+ * a Swarm that has lost its quorum. {@link HealConfig} explains the individual settings.
  */
 final class SwarmReader {
     /** Describes a valid value in error messages. */
@@ -44,9 +44,7 @@ final class SwarmReader {
         this.environment = environment;
     }
 
-    /**
-     * Reads the section. Virtual addresses move between hosts, so they are rejected wherever a fixed one is needed.
-     */
+    /** Reads the section. VIPs move between hosts, so they are rejected wherever a fixed address is needed. */
     SwarmConfig read(HoconSection swarm, boolean enabled, Set<IpAddress> virtualAddresses) {
         Set<InetAddress> vips =
                 virtualAddresses.stream().map(IpAddress::toInetAddress).collect(Collectors.toSet());
@@ -148,14 +146,14 @@ final class SwarmReader {
     }
 
     /**
-     * Parses a witness: an address that must be reachable before healing, as proof that this host is not the one
-     * that is isolated from the network.
+     * Parses a witness: an address that must be reachable before a forced recovery, as proof that this host is not the
+     * one that is isolated from the network.
      *
-     * @throws IllegalArgumentException if the text is invalid or names one of the virtual addresses
+     * @throws IllegalArgumentException if the text is invalid or names one of the VIPs
      */
     static Witness parseWitness(String text, Set<InetAddress> vips) {
         Witness witness = Witness.parse(text).orElseThrow(() -> new IllegalArgumentException(ACCEPTED_WITNESSES));
-        // A MASTER holds the virtual addresses itself, so it can reach them even when it is isolated.
+        // A MASTER owns the VIPs itself, so it can reach them even when it is isolated.
         boolean isVirtual = switch (witness) {
             case Witness.Gateway() -> false;
             case Witness.Host(InetAddress address) -> vips.contains(address);

@@ -13,7 +13,7 @@ import java.util.Set;
 
 /**
  * Reads the {@code multicast} or {@code unicast} section of a VRRP instance, which determines how its advertisements
- * (VRRP's heartbeat packets) reach the other hosts. Multicast is the default.
+ * reach the other hosts. Multicast is the default.
  */
 final class TransportReader {
     // The ACCEPTED_ constants describe valid values in error messages.
@@ -39,7 +39,7 @@ final class TransportReader {
     /**
      * Reads the transport of one instance.
      *
-     * @param virtualAddresses the instance's virtual addresses, which are invalid as a source or a peer
+     * @param virtualAddresses the instance's VIPs, which are invalid as a source or a peer
      */
     Transport read(HoconSection instance, IpFamily family, Set<IpAddress> virtualAddresses) {
         boolean isUnicast = instance.has("unicast");

@@ -10,9 +10,9 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Reads the {@code virtual-mac} key of each VRRP instance: {@code true}, {@code false} or an object with
- * options. With a virtual MAC, the addresses are held on a macvlan interface whose MAC address moves with them.
- * One reader handles all instances, so that it can keep the interface names unique.
+ * Reads the {@code virtual-mac} key of each VRRP instance: {@code true}, {@code false} or an object with options. With
+ * a virtual MAC, the VIPs are assigned to a macvlan interface whose MAC address moves with them. One reader handles all
+ * instances, so that it can keep the interface names unique.
  */
 final class VirtualMacReader {
     private static final String KEY = "virtual-mac";
@@ -71,7 +71,8 @@ final class VirtualMacReader {
     }
 
     /**
-     * Unicast uses the base interface, because resolving a peer's MAC needs a source address on the sending interface.
+     * Returns the default interface for sending. Unicast uses the base interface, because resolving a peer's MAC
+     * address requires a source address on the sending interface.
      */
     private static Transmit defaultTransmit(Transport transport) {
         return transport instanceof Transport.Unicast ? Transmit.BASE : Transmit.VIRTUAL;

@@ -31,7 +31,10 @@ public record ConfigFault(
         return text + reason.phrase() + "; accepted: " + accepted;
     }
 
-    /** Returns the file, the line and the key. Only these may leave the host, because any value may hold a password. */
+    /**
+     * Returns the file, the line and the key. Only these may be sent to other hosts, because any value may contain a
+     * password.
+     */
     public String location() {
         return position.withKey(key.filter(_ -> reason != FaultReason.UNKNOWN_KEY && reason != FaultReason.SYNTAX));
     }
@@ -63,7 +66,7 @@ public record ConfigFault(
         CONFLICT("conflicts with another setting"),
         /** A value that must be unique occurs twice. */
         DUPLICATE("is a duplicate"),
-        /** A check script runs {@code docker swarm init --force-new-cluster} although Holdfast heals the Swarm. */
+        /** A check script runs {@code docker swarm init --force-new-cluster} although Holdfast handles recovery. */
         CHECK_FORCES_SWARM("forces a new Swarm cluster"),
         /** The value refers to a name that is not defined. */
         DANGLING_REFERENCE("is not defined");

@@ -8,7 +8,7 @@ import java.util.Optional;
  * @param reason the kind of problem
  * @param position the file and line
  * @param key the affected key, or the keyword of a keepalived.conf; empty if there is none to show
- * @param text describes the problem and its consequence. It may quote a value, so it must not leave the host
+ * @param text describes the problem and its consequence. It may quote a value, so it must not be sent to other hosts
  */
 public record ConfigWarning(WarningReason reason, Position position, Optional<String> key, String text) {
 
@@ -40,13 +40,13 @@ public record ConfigWarning(WarningReason reason, Position position, Optional<St
     public enum WarningReason {
         /** A password is longer than the eight bytes that fit into a VRRP packet. */
         PASSWORD_TRUNCATED,
-        /** An instance that never preempts can't start as MASTER; it starts as BACKUP. */
+        /** An instance that never preempts cannot start as MASTER; it starts as BACKUP. */
         MASTER_WITHOUT_PREEMPT,
         /** The {@code priorities} map has no entry for this host. */
         NODE_WITHOUT_PRIORITY,
-        /** Two nodes have the same priority. */
+        /** Two hosts have the same priority. */
         EQUAL_PRIORITIES,
-        /** The weights of the checks are too small to move the address to the next node. */
+        /** The weights of the checks are too small to trigger a failover to the next host. */
         WEIGHT_TOO_SMALL,
 
         /** A unicast instance has no peers, so it always becomes MASTER. A keepalived.conf falls back to multicast. */
@@ -91,11 +91,11 @@ public record ConfigWarning(WarningReason reason, Position position, Optional<St
         SCRIPT_FORCES_SWARM,
         /** The hook is skipped, because it would run {@code docker swarm init --force-new-cluster}. */
         SCRIPT_NOT_RUN,
-        /** The script stops, starts or queries keepalived, which no longer holds the address. */
+        /** The script stops, starts or queries keepalived, which no longer manages the VIP. */
         SCRIPT_USES_KEEPALIVED,
-        /** This process can't read an HMAC key that the agent needs. */
+        /** This process cannot read an HMAC key that the agent needs. */
         KEY_MISSING,
-        /** Every user can read the file that holds a secret. */
+        /** Every user can read the file that contains a secret. */
         SECRET_READABLE,
         /** This host has no such user. */
         USER_MISSING

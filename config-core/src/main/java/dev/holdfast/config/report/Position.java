@@ -22,7 +22,10 @@ public record Position(String file, int line) implements Comparable<Position> {
         return byFile != 0 ? byFile : Integer.compare(line, other.line);
     }
 
-    /** Appends the key, as far as it consists of plain names. The rest may be a value that has ended up in its place. */
+    /**
+     * Formats the position followed by the key. The key is cut off at its first unusual character, because a syntax
+     * mistake can turn a secret value into part of a key.
+     */
     public String withKey(Optional<String> key) {
         return this
                 + key.map(name -> ", " + name.replaceFirst("(?s)\\.?[^\\w.\\[\\]-].*", ""))

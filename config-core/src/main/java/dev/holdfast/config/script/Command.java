@@ -30,7 +30,10 @@ public record Command(List<String> argv) {
         return String.join(" ", argv);
     }
 
-    /** Returns the program for the public status. If a whole command line was written in its place, that ends at the first space. */
+    /**
+     * Returns the program for display in the public status. It is cut off at the first space, because a user may have
+     * written a whole command line there, including a password.
+     */
     public String publicName() {
         return program().toString().replaceFirst("(?s)\\s.*", " ...");
     }

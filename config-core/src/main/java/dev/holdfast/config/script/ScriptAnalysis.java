@@ -83,7 +83,7 @@ public final class ScriptAnalysis {
         this.statements = statements;
     }
 
-    /** Analyses the current content of the scripts that the command runs. */
+    /** Analyzes the current content of the scripts that the command runs. */
     public static ScriptAnalysis of(Command command) {
         return new ScriptAnalysis(ScriptScanner.scan(command));
     }

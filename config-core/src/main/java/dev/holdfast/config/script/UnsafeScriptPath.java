@@ -206,7 +206,7 @@ public record UnsafeScriptPath(Path path, ScriptWritePolicy writers, String desc
                 }
             }
         } catch (IOException e) {
-            // A program that can't be reached does not run.
+            // A program with an inaccessible path cannot run, so it is not a risk.
         }
         return findings.build();
     }
@@ -227,7 +227,7 @@ public record UnsafeScriptPath(Path path, ScriptWritePolicy writers, String desc
         Map<String, Object> attributes = Files.readAttributes(path, "unix:mode,uid,gid", LinkOption.NOFOLLOW_LINKS);
         int mode = intAttribute(attributes, "mode");
         int type = mode & S_IFMT;
-        // In a sticky directory, users can't replace each other's files. A link has no permissions.
+        // In a sticky directory, users cannot replace each other's files. A link has no permissions.
         boolean writeBitsApply = type != S_IFLNK && !(type == S_IFDIR && (mode & S_ISVTX) != 0);
         if (writeBitsApply && (mode & S_IWOTH) != 0) {
             return writableBy(path, ScriptWritePolicy.EVERYBODY, "any user", "chmod o-w ");

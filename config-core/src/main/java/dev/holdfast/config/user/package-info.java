@@ -1,4 +1,4 @@
-/** The users of this host. */
+/** Looks up the Unix users and groups that scripts run as. */
 @NullMarked
 package dev.holdfast.config.user;
 

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests how virtual addresses and their options are read. Each test supplies the items of an address list. */
+/** Tests how VIPs and their options are read. Each test supplies the items of an address list. */
 class AddressReaderTest {
     private static final int SCOPE_LINK = 253;
     private static final HoconLoader LOADER = new HoconLoader(Map.of(), () -> "this-host");
