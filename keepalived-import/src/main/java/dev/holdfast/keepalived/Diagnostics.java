@@ -35,6 +35,14 @@ final class Diagnostics {
         faults.add(new ConfigFault(reason, at, sanitizeIfPresent(label), sanitizeIfPresent(value), accepted));
     }
 
+    void fault(FaultReason reason, Source source, String value, String accepted) {
+        fault(reason, source.position(), source.label(), value, accepted);
+    }
+
+    void warn(WarningReason reason, Source source, String text) {
+        warn(reason, source.position(), source.label(), text);
+    }
+
     void warn(WarningReason reason, Position at, String label, String text) {
         warnings.add(new ConfigWarning(reason, at, sanitizeIfPresent(label), sanitize(text)));
     }
@@ -78,19 +86,20 @@ final class Diagnostics {
 
     /** Warns about a line whose effect would surprise its author. These warnings are listed first. */
     void warnQuirk(Source source, String text) {
-        warn(WarningReason.KEEPALIVED_QUIRK, source.position(), source.label(), text);
+        warn(WarningReason.KEEPALIVED_QUIRK, source, text);
     }
 
-    /** Warns about a repeated line. */
-    void warnRepeated(Source source) {
-        warn(WarningReason.REPEATED, source.position(), source.label(), "is set twice; this line is used");
+    /** Warns that a line overrides an earlier one, if {@code alreadySet}. */
+    void warnIfRepeated(boolean alreadySet, Source source) {
+        if (alreadySet) {
+            warn(WarningReason.REPEATED, source, "is set twice; this line is used");
+        }
     }
 
     /** Sets a key, and warns if an earlier line has set it. */
     void putOnce(Map<String, Item> settings, String key, Item item) {
-        if (settings.put(key, item) != null) {
-            warnRepeated(item.source());
-        }
+        warnIfRepeated(settings.containsKey(key), item.source());
+        settings.put(key, item);
     }
 
     List<ConfigFault> faults() {

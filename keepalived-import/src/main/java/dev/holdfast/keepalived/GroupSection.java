@@ -74,7 +74,7 @@ final class GroupSection extends NamedSection {
      */
     boolean keepMembers(Set<String> instances, Set<String> ungrouped) {
         members.removeIf(member -> {
-            String instance = member.rendered().replace("\"", "");
+            String instance = member.unquoted();
             boolean wasUngrouped = ungrouped.remove(instance);
             if (!wasUngrouped) {
                 diagnostics.warnQuirk(

@@ -59,8 +59,7 @@ final class HmacSection {
     private void readKey(Statement statement, Source at) {
         List<String> words = statement.words();
         if (statement.block() != null || words.size() != 2 || !words.getFirst().matches("\\d{1,3}")) {
-            diagnostics.fault(
-                    FaultReason.MALFORMED, at.position(), at.label(), "", "key ID VALUE, with an ID of 1..255");
+            diagnostics.fault(FaultReason.MALFORMED, at, "", "key ID VALUE, with an ID of 1..255");
             return;
         }
         String value = words.get(1);

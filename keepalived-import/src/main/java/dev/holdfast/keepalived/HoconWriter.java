@@ -22,7 +22,12 @@ final class HoconWriter {
     private final Map<String, Source> sources = new LinkedHashMap<>();
 
     /** A value in HOCON syntax, and the line that it comes from. */
-    record Item(String rendered, Source source) {}
+    record Item(String rendered, Source source) {
+        /** Returns a name or an address without its quotes. Escape sequences are not decoded. */
+        String unquoted() {
+            return rendered.replace("\"", "");
+        }
+    }
 
     void comment(String text) {
         indent().append("# ").append(text.replaceAll("\\p{Cc}", "?")).append('\n');

@@ -95,7 +95,7 @@ final class InstanceSection extends NamedSection {
             case "state" -> values.verbatim(statement, label).ifPresent(state -> readState(state, source));
             case "advert_int" ->
                 values.seconds(statement, label).ifPresent(interval -> {
-                    warnIfRepeated(advertisementInterval != null, source);
+                    diagnostics.warnIfRepeated(advertisementInterval != null, source);
                     advertisementInterval = interval;
                     advertisementSource = source;
                 });
@@ -111,7 +111,7 @@ final class InstanceSection extends NamedSection {
             case "use_vmac" -> virtualMac.readUseVmac(statement, source);
             case "vmac_xmit_base" -> virtualMac.readXmitBase(source);
             case "auth_hmac" -> {
-                warnIfRepeated(hmac != null, source);
+                diagnostics.warnIfRepeated(hmac != null, source);
                 values.block(statement, label);
                 hmac = new HmacSection(diagnostics, values, statement, source);
             }
@@ -153,10 +153,13 @@ final class InstanceSection extends NamedSection {
         return state != null && state.rendered().equals("master");
     }
 
+    private List<String> allAddresses() {
+        return Stream.concat(addresses.addresses(), excluded.addresses()).toList();
+    }
+
     /** Describes the instance's VIPs for a message. */
     private String describeAddresses() {
-        List<String> all =
-                Stream.concat(addresses.addresses(), excluded.addresses()).toList();
+        List<String> all = allAddresses();
         return switch (all.size()) {
             case 0 -> "its VIPs";
             case 1 -> all.getFirst();
@@ -175,26 +178,20 @@ final class InstanceSection extends NamedSection {
         return Optional.of(new Item(value, source));
     }
 
-    private void warnIfRepeated(boolean alreadySet, Source source) {
-        if (alreadySet) {
-            diagnostics.warnRepeated(source);
-        }
-    }
-
     private void readAuthentication(Statement statement, String label, Source source) {
-        warnIfRepeated(authentication != null, source);
+        diagnostics.warnIfRepeated(authentication != null, source);
         authentication = source;
         for (Statement entry : values.block(statement, label)) {
             String entryLabel = label + ": " + entry.keyword();
             switch (entry.keyword()) {
                 case "auth_type" -> {
-                    warnIfRepeated(authType.isPresent(), new Source(entry.at(), entryLabel));
+                    diagnostics.warnIfRepeated(authType.isPresent(), new Source(entry.at(), entryLabel));
                     authType = values.verbatim(entry, entryLabel);
                 }
                 case "auth_pass" ->
                     values.verbatim(entry, entryLabel).ifPresent(text -> {
                         Source at = new Source(entry.at(), entryLabel);
-                        warnIfRepeated(password != null, at);
+                        diagnostics.warnIfRepeated(password != null, at);
                         password = new Item(HoconWriter.quote(text), at);
                     });
                 default -> {
@@ -246,36 +243,20 @@ final class InstanceSection extends NamedSection {
         ignoreNopreemptOfMaster();
         boolean hasPassword = !strict && usesPassword(isV3);
         if (hasPassword) {
-            protocol.globalStrictOff(globalProtocol)
-                    .ifPresent(item -> diagnostics.fault(
-                            FaultReason.CONFLICT,
-                            item.source().position(),
-                            item.source().label(),
-                            "off",
-                            "a file without this line, because keepalived 2.2.8 and earlier read it as on and ignore"
-                                    + " the password of "
-                                    + header.label() + ", so two hosts would own " + describeAddresses()));
+            rejectAmbiguousStrictMode(globalProtocol);
         }
 
         open(writer);
         writer.putAll(KEYS, settings);
         Item interfaceName = settings.get("interface");
         String device = interfaceName == null ? null : interfaceName.rendered();
-        addresses.dropOwnDevice(device);
-        excluded.dropOwnDevice(device);
-        excluded.removeDuplicates(addresses);
-        addresses.overflowInto(excluded);
-        writer.putList("addresses", addresses.items());
-        if (addresses.isEmpty() && excluded.isEmpty()) {
-            diagnostics.warnQuirk(header, "has no VIP, as in keepalived; only its hooks can move an address");
-        }
-        writer.putListIfAny("excluded-addresses", excluded.items());
+        writeAddresses(writer, device);
         protocol.write(writer, globalProtocol);
         // keepalived accepts signed advertisements only from peers.
         transport.write(
                 writer,
                 ipv6 ? IpFamily.IPV6 : IpFamily.IPV4,
-                Stream.concat(addresses.addresses(), excluded.addresses()).toList(),
+                allAddresses(),
                 hmac != null || protocol.acceptsPeersOnly(globalProtocol),
                 ipv6 ? globals.group6() : globals.group4());
         Item virtualRouterId = settings.get("virtual-router-id");
@@ -289,8 +270,7 @@ final class InstanceSection extends NamedSection {
             writer.close();
         }
         if (interfaceName != null) {
-            globals.garpGroups()
-                    .forEach(group -> group.applyTo(interfaceName.rendered().replace("\"", ""), garp));
+            globals.garpGroups().forEach(group -> group.applyTo(interfaceName.unquoted(), garp));
         }
         garp.write(writer, globals.garp());
         if (device != null) {
@@ -300,6 +280,30 @@ final class InstanceSection extends NamedSection {
         tracks.write(writer, describeAddresses());
         hooks.write(writer);
         writer.close();
+    }
+
+    private void writeAddresses(HoconWriter writer, @Nullable String device) {
+        addresses.dropOwnDevice(device);
+        excluded.dropOwnDevice(device);
+        excluded.removeDuplicates(addresses);
+        addresses.overflowInto(excluded);
+        writer.putList("addresses", addresses.items());
+        if (addresses.isEmpty() && excluded.isEmpty()) {
+            diagnostics.warnQuirk(header, "has no VIP, as in keepalived; only its hooks can move an address");
+        }
+        writer.putListIfAny("excluded-addresses", excluded.items());
+    }
+
+    /** Rejects {@code vrrp_strict off} for an instance with a password, because keepalived versions disagree on it. */
+    private void rejectAmbiguousStrictMode(ProtocolOptions globalProtocol) {
+        protocol.globalStrictOff(globalProtocol)
+                .ifPresent(item -> diagnostics.fault(
+                        FaultReason.CONFLICT,
+                        item.source(),
+                        "off",
+                        "a file without this line, because keepalived 2.2.8 and earlier read it as on and ignore"
+                                + " the password of "
+                                + header.label() + ", so two hosts would own " + describeAddresses()));
     }
 
     /**
@@ -343,8 +347,7 @@ final class InstanceSection extends NamedSection {
         } else {
             diagnostics.fault(
                     FaultReason.CONFLICT,
-                    version.source().position(),
-                    version.source().label(),
+                    version.source(),
                     "2",
                     "3. Only keepalived supports version 2 over IPv6, so two hosts would own " + describeAddresses()
                             + "; change it on all hosts first");
@@ -386,8 +389,7 @@ final class InstanceSection extends NamedSection {
         if (rounded != nanos) {
             diagnostics.warn(
                     WarningReason.ROUNDED,
-                    advertisementSource.position(),
-                    advertisementSource.label(),
+                    advertisementSource,
                     "VRRPv"
                             + (isV3
                                     ? "3 supports hundredths of a second, up to 40.95 s"

@@ -31,28 +31,27 @@ final class ScriptSection extends NamedSection {
         super(diagnostics, values, Block.VRRP_SCRIPT, name, section);
         readAll(section);
         scriptUser.ifPresent(user -> settings.putIfAbsent("user", user));
-        Optional<String> user = Optional.ofNullable(settings.get("user"))
-                .map(item -> item.rendered().replace("\"", ""));
+        Optional<String> user = Optional.ofNullable(settings.get("user")).map(item -> item.unquoted());
         this.cannotRun = program.isEmpty()
                 ? Optional.of("it has no \"script\" line")
                 : program.flatMap(found -> hostCheck.apply(found, user));
     }
 
     @Override
-    boolean read(Statement statement, String statementLabel, Source source) {
+    boolean read(Statement statement, String label, Source source) {
         switch (statement.keyword()) {
             case "script" -> {
-                Optional<Item> command = values.script(statement, statementLabel);
+                Optional<Item> command = values.script(statement, label);
                 set("command", command);
                 program = command.map(
                         _ -> ShellWords.split(statement.arguments().getFirst().text())
                                 .getFirst());
             }
-            case "interval", "timeout" -> set(statement.keyword(), values.duration(statement, statementLabel));
-            case "rise", "fall" -> set(statement.keyword(), values.number(statement, statementLabel));
-            case "weight" -> readWeight(statement, statementLabel, source);
+            case "interval", "timeout" -> set(statement.keyword(), values.duration(statement, label));
+            case "rise", "fall" -> set(statement.keyword(), values.number(statement, label));
+            case "weight" -> readWeight(statement, label, source);
             case "init_fail" -> set("init", Optional.of(new Item("down", source)));
-            case "user" -> set("user", values.scriptUser(statement, statementLabel));
+            case "user" -> set("user", values.scriptUser(statement, label));
             default -> {
                 return false;
             }
@@ -61,11 +60,11 @@ final class ScriptSection extends NamedSection {
     }
 
     /** Reads the weight, which {@code reverse} may follow. */
-    private void readWeight(Statement statement, String statementLabel, Source source) {
+    private void readWeight(Statement statement, String label, Source source) {
         List<String> words = statement.words();
         if (words.isEmpty()) {
             // This reports the missing value.
-            values.number(statement, statementLabel);
+            values.number(statement, label);
             return;
         }
         // keepalived accepts any number here; a priority is at most 254 anyway.

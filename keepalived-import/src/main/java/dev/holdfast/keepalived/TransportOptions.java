@@ -77,9 +77,8 @@ final class TransportOptions {
     private Optional<Item> readSource(Statement statement, String label) {
         return values.string(statement, label)
                 .map(item -> new Item(
-                        HoconWriter.string(ADDRESS_SUFFIX
-                                .matcher(item.rendered().replace("\"", ""))
-                                .replaceFirst("")),
+                        HoconWriter.string(
+                                ADDRESS_SUFFIX.matcher(item.unquoted()).replaceFirst("")),
                         item.source()));
     }
 
@@ -133,7 +132,7 @@ final class TransportOptions {
      */
     static Optional<Item> validateGroup(Diagnostics diagnostics, Optional<Item> group, IpFamily family) {
         Optional<Item> usable = group.filter(item -> {
-            String address = item.rendered().replace("\"", "");
+            String address = item.unquoted();
             return isLiteral(address, family)
                     && IpAddress.parse(address).isMulticast()
                     && (family == IpFamily.IPV4 || address.matches("(?i)ff.2:.*"));
@@ -164,19 +163,17 @@ final class TransportOptions {
         if (peers.isEmpty() && faultWithoutPeers != null) {
             diagnostics.fault(
                     FaultReason.MISSING,
-                    faultWithoutPeers.position(),
-                    faultWithoutPeers.label(),
+                    faultWithoutPeers,
                     "",
                     "a usable peer in unicast_peer, without which keepalived never owns the VIPs");
         } else if (peers.isEmpty() && unicast != null) {
             diagnostics.warn(
                     WarningReason.NO_PEERS,
-                    unicast.position(),
-                    unicast.label(),
+                    unicast,
                     "there is no usable peer, so advertisements are sent by multicast, as in keepalived");
             unicast = null;
         }
-        if (sourceAddress != null && !isLiteral(sourceAddress.rendered().replace("\"", ""), family)) {
+        if (sourceAddress != null && !isLiteral(sourceAddress.unquoted(), family)) {
             diagnostics.warnQuirk(
                     sourceAddress.source(),
                     sourceAddress.rendered()

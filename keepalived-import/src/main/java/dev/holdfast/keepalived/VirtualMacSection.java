@@ -29,7 +29,7 @@ final class VirtualMacSection {
 
     /** Reads {@code use_vmac [[name] NAME] [MAC] [netlink_notify_msg] [group GROUP]}. */
     void readUseVmac(Statement statement, Source source) {
-        warnIfRepeated(useVmac, source);
+        diagnostics.warnIfRepeated(useVmac != null, source);
         useVmac = source;
         List<Word> words = new ArrayList<>(statement.arguments());
         while (!words.isEmpty()) {
@@ -49,14 +49,8 @@ final class VirtualMacSection {
     }
 
     void readXmitBase(Source source) {
-        warnIfRepeated(xmitBase, source);
+        diagnostics.warnIfRepeated(xmitBase != null, source);
         xmitBase = source;
-    }
-
-    private void warnIfRepeated(@Nullable Source before, Source source) {
-        if (before != null) {
-            diagnostics.warnRepeated(source);
-        }
     }
 
     /**

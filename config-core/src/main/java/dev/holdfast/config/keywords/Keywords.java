@@ -64,7 +64,7 @@ public final class Keywords {
     private static final Set<String> INCLUDES =
             Set.of("include", "includer", "includem", "includew", "includeb", "includea");
     private static final String LVS =
-            "Holdfast does not support load balancing (LVS); run keepalived --check to keep" + " using it";
+            "Holdfast does not support load balancing (LVS); run keepalived --check to keep using it";
     private static final String EXTRA_IF =
             "announce.refresh, which announces each address on the interface that holds it";
     private static final String SCHEDULING =
@@ -92,8 +92,9 @@ public final class Keywords {
     private static final String INSTEAD_OF_RULES = "a notify script that runs \"ip rule add\" in the MASTER state,"
             + " and \"ip rule del\" in all other states";
     private static final String NO_BFD =
-            "BFD is not supported; for fast failover, VRRPv3 allows advertisement" + " intervals as short as 10 ms";
-    private static final String NO_TABLE_NAMES = "Holdfast does not read iproute2's configuration";
+            "BFD is not supported; for fast failover, VRRPv3 allows advertisement intervals as short as 10 ms";
+    private static final String SECOND_OWNER =
+            "advertisements from a second address owner are handled as specified in RFC 9568";
     private static final String NO_STATIC =
             "move static addresses, routes and rules to the host's network configuration";
     private static final String SAME_WITHOUT_PREFIX =
@@ -103,7 +104,7 @@ public final class Keywords {
     private static final String SEVERAL =
             "to run several agents on one host, give each its own --run-dir and --state-dir";
     private static final String FIXED_TIMERS =
-            "Master_Down_Interval is three advertisement intervals plus the skew" + " time, as in RFC 9568";
+            "Master_Down_Interval is three advertisement intervals plus the skew time, as in RFC 9568";
     private static final String STRICT =
             "strict; settings that strict mode forbids are ignored or reset as in keepalived, but the MASTER still"
                     + " accepts traffic for its VIPs";
@@ -168,14 +169,7 @@ public final class Keywords {
                 "auth_type");
         supported(all, AUTHENTICATION, "password; only the first eight bytes are used", "auth_pass");
         supported(all, AUTH_HMAC, "keys, with file or secret", "key");
-        supported(
-                all,
-                AUTH_HMAC,
-                "same name, with hyphens instead of underscores",
-                "active_key",
-                "time_window",
-                "anti_replay",
-                "mode");
+        supported(all, AUTH_HMAC, SAME, "active_key", "time_window", "anti_replay", "mode");
         supported(all, VRRP_SCRIPT, "command; it runs without a shell unless it contains shell syntax", "script");
         supported(all, VRRP_SCRIPT, "same name", "interval", "timeout", "weight", "rise", "fall");
         supported(all, VRRP_SCRIPT, "user", "user");
@@ -235,11 +229,7 @@ public final class Keywords {
         supported(all, GLOBAL_DEFS, PEERS_ONLY, "vrrp_check_unicast_src");
         partiallySupported(all, GLOBAL_DEFS, STRICT, "vrrp_strict");
         supported(all, GLOBAL_DEFS, "down-timer-adverts", "vrrp_down_timer_adverts");
-        ignored(
-                all,
-                GLOBAL_DEFS,
-                "advertisements from a second address owner are handled as specified in RFC 9568",
-                "vrrp_owner_ignore_adverts");
+        ignored(all, GLOBAL_DEFS, SECOND_OWNER, "vrrp_owner_ignore_adverts");
         supported(all, GLOBAL_DEFS, SAME, "v3_checksum_as_v2");
         ignored(
                 all,
@@ -373,7 +363,12 @@ public final class Keywords {
                 "state_dump_file",
                 "stats_dump_file",
                 "json_dump_file");
-        ignored(all, GLOBAL_DEFS, NO_TABLE_NAMES, "iproute_usr_dir", "iproute_etc_dir");
+        ignored(
+                all,
+                GLOBAL_DEFS,
+                "Holdfast does not read iproute2's configuration",
+                "iproute_usr_dir",
+                "iproute_etc_dir");
         ignored(
                 all,
                 GLOBAL_DEFS,
@@ -412,14 +407,7 @@ public final class Keywords {
 
     private static void addInstanceKeywords(List<Keyword> all) {
         supported(all, VRRP_INSTANCE, "initial-state", "state");
-        supported(
-                all,
-                VRRP_INSTANCE,
-                "same name, with hyphens instead of underscores",
-                "interface",
-                "virtual_router_id",
-                "priority",
-                "version");
+        supported(all, VRRP_INSTANCE, SAME, "interface", "virtual_router_id", "priority", "version");
         supported(all, VRRP_INSTANCE, "advert-interval, rounded to the resolution of the VRRP version", "advert_int");
         supported(all, VRRP_INSTANCE, "preempt", "preempt", "nopreempt");
         supported(all, VRRP_INSTANCE, "preempt-delay", "preempt_delay");
@@ -518,11 +506,7 @@ public final class Keywords {
         partiallySupported(all, VRRP_INSTANCE, EXTRA_IF, "garp_extra_if", "vmac_garp_intvl");
         supported(all, VRRP_INSTANCE, "down-timer-adverts", "down_timer_adverts");
         ignored(all, VRRP_INSTANCE, FIXED_TIMERS, "timer_expired_backup", "thread_timer_expired");
-        ignored(
-                all,
-                VRRP_INSTANCE,
-                "advertisements from a second address owner are handled as specified in RFC 9568",
-                "owner_ignore_adverts");
+        ignored(all, VRRP_INSTANCE, SECOND_OWNER, "owner_ignore_adverts");
         ignored(all, VRRP_INSTANCE, BUFFERS, "kernel_rx_buf_size");
     }
 

@@ -293,11 +293,10 @@ final class TrackerReader {
         for (TrackerConfig tracker : trackers) {
             if (!usedTrackers.contains(tracker)) {
                 String kind = tracker.kind().label();
-                boolean isScript = tracker.kind() == TrackerKind.SCRIPT;
                 report.addWarning(
-                        isScript ? WarningReason.UNUSED_SCRIPT : WarningReason.UNUSED_TRACKER,
+                        WarningReason.UNUSED_TRACKER,
                         vrrp.path(tracker.kind().key()) + "." + HoconSection.quoteKey(tracker.name()),
-                        "no instance tracks this " + kind + ", so it is never " + (isScript ? "run" : "checked"));
+                        "no instance tracks this " + kind + ", so it is never run");
             }
         }
     }

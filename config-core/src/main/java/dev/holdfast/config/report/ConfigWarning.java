@@ -53,11 +53,9 @@ public record ConfigWarning(WarningReason reason, Position position, Optional<St
         NO_PEERS,
         /** No VRRP instance is configured. */
         NO_INSTANCES,
-        /** A script that no instance tracks is never run. */
-        UNUSED_SCRIPT,
         /** The members of a sync group have different priorities. */
         GROUP_PRIORITIES,
-        /** A check that no instance tracks is never evaluated. */
+        /** A script or check that no instance tracks is never run. */
         UNUSED_TRACKER,
         /** A line or an option of a keepalived.conf is dropped, for example because it is unknown or misplaced. */
         NOT_CONVERTED,

@@ -617,7 +617,7 @@ class HoconLoaderTest {
         LoadedConfig loaded = load(INSTANCE.formatted("") + "holdfast.vrrp.scripts.a.command = /bin/true");
 
         assertThat(loaded.warnings()).singleElement().satisfies(warning -> {
-            assertThat(warning.reason()).isEqualTo(WarningReason.UNUSED_SCRIPT);
+            assertThat(warning.reason()).isEqualTo(WarningReason.UNUSED_TRACKER);
             assertThat(warning.position().line()).isEqualTo(7);
         });
     }
