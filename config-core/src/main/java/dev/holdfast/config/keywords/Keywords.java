@@ -65,8 +65,7 @@ public final class Keywords {
             Set.of("include", "includer", "includem", "includew", "includeb", "includea");
     private static final String LVS =
             "Holdfast does not support load balancing (LVS); run keepalived --check to keep using it";
-    private static final String EXTRA_IF =
-            "announce.refresh, which announces each address on the interface that holds it";
+    private static final String EXTRA_IF = "announce.refresh, which announces each VIP on its own interface";
     private static final String SCHEDULING =
             "configure scheduling in the systemd unit (Nice=, CPUAffinity=, LimitRTTIME=)";
     private static final String NO_VMAC_ADDR = "all VIPs of an instance share a single virtual MAC";

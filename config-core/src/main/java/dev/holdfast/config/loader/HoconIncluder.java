@@ -115,13 +115,13 @@ final class HoconIncluder implements ConfigIncluder, ConfigIncluderFile, ConfigI
     @Override
     public ConfigObject include(ConfigIncludeContext context, String target) {
         if (directory.isEmpty()) {
-            throw includeError("no include, because this text does not come from a file");
+            throw includeError("a configuration without includes, because this one was not read from a file");
         }
         Path resolved;
         try {
             resolved = directory.get().resolve(target);
         } catch (InvalidPathException e) {
-            throw includeError("include followed by a file name");
+            throw includeError("a valid file name");
         }
         List<Path> existingFiles =
                 listCandidates(resolved, target).stream().filter(Files::exists).toList();
@@ -169,12 +169,12 @@ final class HoconIncluder implements ConfigIncluder, ConfigIncluderFile, ConfigI
 
     @Override
     public ConfigObject includeURL(ConfigIncludeContext context, URL target) {
-        throw includeError("include of files only, not of url(...)");
+        throw includeError("a file name; url(...) cannot be included");
     }
 
     @Override
     public ConfigObject includeResources(ConfigIncludeContext context, String target) {
-        throw includeError("include of files only, not of classpath(...)");
+        throw includeError("a file name; classpath(...) cannot be included");
     }
 
     private IncludeException includeError(String accepted) {

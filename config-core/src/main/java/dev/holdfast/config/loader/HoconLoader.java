@@ -177,7 +177,7 @@ public final class HoconLoader {
             }
         } catch (StackOverflowError e) {
             position = Position.of(name);
-            accepted = "HOCON (this is nested too deeply)";
+            accepted = "HOCON with fewer levels of nesting";
         }
         throw new ConfigException(List.of(ConfigFault.ofFile(FaultReason.SYNTAX, position, accepted)));
     }

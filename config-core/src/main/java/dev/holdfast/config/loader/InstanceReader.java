@@ -318,7 +318,7 @@ final class InstanceReader {
                     FaultReason.DUPLICATE,
                     vip.path(),
                     vip.value().toString(),
-                    "each address once; " + (owner.equals(section.path()) ? "this instance" : owner)
+                    "each address only once; " + (owner.equals(section.path()) ? "this instance" : owner)
                             + " already has it, so two hosts could own it at the same time");
         }
     }

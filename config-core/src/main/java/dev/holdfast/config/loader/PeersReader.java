@@ -106,7 +106,7 @@ final class PeersReader {
                         FaultReason.CONFLICT, item.path(), seed.getAddress().getHostAddress(), ACCEPTED_SEEDS);
             } else if (!distinctSeeds.add(seed)) {
                 report.addFault(
-                        FaultReason.DUPLICATE, item.path(), seed.getAddress().getHostAddress(), "each agent once");
+                        FaultReason.DUPLICATE, item.path(), seed.getAddress().getHostAddress(), "each agent only once");
             } else {
                 seeds.add(seed);
             }

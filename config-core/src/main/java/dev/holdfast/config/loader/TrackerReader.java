@@ -230,7 +230,7 @@ final class TrackerReader {
                 report.addFault(FaultReason.DANGLING_REFERENCE, entry.path(), reference.name(), accepted);
             } else if (!listedNames.add(reference.name())) {
                 report.addFault(
-                        FaultReason.DUPLICATE, entry.path(), reference.name(), "each " + kind.label() + " once");
+                        FaultReason.DUPLICATE, entry.path(), reference.name(), "each " + kind.label() + " only once");
             } else {
                 usedTrackers.add(definition.get());
                 tracked.add(new TrackerReference(
@@ -254,7 +254,7 @@ final class TrackerReader {
                 continue;
             }
             if (!listedNames.add(reference.name())) {
-                report.addFault(FaultReason.DUPLICATE, entry.path(), reference.name(), "each interface once");
+                report.addFault(FaultReason.DUPLICATE, entry.path(), reference.name(), "each interface only once");
                 continue;
             }
             interfaces.add(new TrackerReference(

@@ -79,7 +79,7 @@ final class TransportReader {
                     || source.filter(peer::equals).isPresent()) {
                 report.addFault(FaultReason.CONFLICT, item.path(), peer.toString(), ACCEPTED_PEER);
             } else if (!distinctPeers.add(peer)) {
-                report.addFault(FaultReason.DUPLICATE, item.path(), peer.toString(), "each peer once");
+                report.addFault(FaultReason.DUPLICATE, item.path(), peer.toString(), "each peer only once");
             }
         }
         if (!section.has("peers") || section.isEmptyList("peers")) {

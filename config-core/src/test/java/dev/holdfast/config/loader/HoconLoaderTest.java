@@ -410,8 +410,8 @@ class HoconLoaderTest {
             addresses = ["0.0.0.0"]                   | addresses[0]        | 0.0.0.0  | OUT_OF_RANGE | a host address
             addresses = ["10.0.0.70", "fd00::1"]      | addresses[1]        | fd00::1  | CONFLICT     | one family
             version = 2, addresses = ["fd00::1/64"]   | version             | 2        | CONFLICT     | VRRPv3
-            addresses = ["10.0.0.7", "10.0.0.7/24"]   | addresses[1]           | 10.0.0.7 | DUPLICATE    | each address once
-            excluded-addresses = ["10.0.0.70"]        | excluded-addresses[0]  | 10.0.0.70 | DUPLICATE   | each address once
+            addresses = ["10.0.0.7", "10.0.0.7/24"]   | addresses[1]           | 10.0.0.7 | DUPLICATE    | each address only once
+            excluded-addresses = ["10.0.0.70"]        | excluded-addresses[0]  | 10.0.0.70 | DUPLICATE   | each address only once
             excluded-addresses = ["x"]                | excluded-addresses[0] | x      | MALFORMED    | ADDRESS/PREFIX
             unicast { source = eth0, peers = ["10.0.0.9"] } | unicast.source | eth0    | MALFORMED    | this host's own IP addresses
             unicast { source = "10.0.0.70", peers = ["10.0.0.9"] } | unicast.source | 10.0.0.70 | CONFLICT | not a VIP
@@ -420,7 +420,7 @@ class HoconLoaderTest {
             unicast { peers = [node2] }               | unicast.peers[0]    | node2    | MALFORMED    | a list
             unicast { peers = ["10.0.0.70"] }         | unicast.peers[0]       | 10.0.0.70 | CONFLICT    | other routers
             unicast { source = "10.0.0.8", peers = ["10.0.0.8"] } | unicast.peers[0] | 10.0.0.8 | CONFLICT | other routers
-            unicast { peers = ["10.0.0.8", "10.0.0.8"] } | unicast.peers[1]    | 10.0.0.8 | DUPLICATE    | each peer once
+            unicast { peers = ["10.0.0.8", "10.0.0.8"] } | unicast.peers[1]    | 10.0.0.8 | DUPLICATE    | each peer only once
             virtual-mac = vrrp.51                     | virtual-mac         | vrrp.51  | MALFORMED    | true or false
             virtual-mac = [a]                         | virtual-mac         | [...]    | WRONG_TYPE   | true or false
             virtual-mac { name = "a b" }              | virtual-mac.name    | a b      | MALFORMED    | 1..15 characters
@@ -788,9 +788,9 @@ class HoconLoaderTest {
                     include "main"\\ninclude "main"                | a file includes itself
                     include required("nowhere")                    | nowhere: cannot be read; accepted: a file that exists
                     include required(file("nowhere.conf"))         | nowhere.conf: cannot be read; accepted: a file that exists
-                    include url("http://127.0.0.1:1/holdfast.conf")| files only, not of url(...)
-                    include classpath("version")                   | files only, not of classpath(...)
-                    include "a\\u0000b"                            | a file name
+                    include url("http://127.0.0.1:1/holdfast.conf")| a file name; url(...) cannot be included
+                    include classpath("version")                   | a file name; classpath(...) cannot be included
+                    include "a\\u0000b"                            | a valid file name
                     """)
     void rejectsInvalidInclude(String line, String expected, @TempDir Path dir) throws IOException {
         Path main = Files.writeString(dir.resolve("main.conf"), line.replace("\\n", "\n") + "\nholdfast {}\n");

@@ -126,7 +126,7 @@ class PeersReaderTest {
             other-secrets = 0123456789abcdef0123456789abcdef              | { file = PATH }
             other-secrets = [{ credential = c }]                          | uses to authenticate itself
             seeds  = ["10.0.0.70"]                                        | not VIPs
-            seeds  = ["10.0.0.1", "10.0.0.1:9652"]                        | each agent once
+            seeds  = ["10.0.0.1", "10.0.0.1:9652"]                        | each agent only once
             seeds  = ["cube01"]                                           | IP address
             seeds  = ["224.0.0.18"]                                       | own IP addresses
             seeds  = ["10.0.0.1:0"]                                       | 1..65535
