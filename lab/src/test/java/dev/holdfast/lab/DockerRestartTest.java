@@ -29,6 +29,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 class DockerRestartTest {
     private static final Duration LONG = Duration.ofMinutes(4);
     private static final String MISTYPED = "{ \"log-driver\": \"json-file\", \"log-opt\": { \"max-size\": \"10m\" } }";
+    private static final String VALID = MISTYPED.replace("log-opt", "log-opts");
     private static final String WOULD_NOT_START = "Docker on b would not start again";
 
     private final List<AlertReceiver.Message> messages = new CopyOnWriteArrayList<>();
@@ -47,18 +48,23 @@ class DockerRestartTest {
     void composeContainerWaitsForValidSettings(Lab lab) throws IOException {
         SwarmCluster cluster = startSwarm(lab);
         Dockerd survivor = cluster.engines().getLast();
-        ContainerImage.installCompose(survivor);
-        ContainerImage.provideSystemctl(survivor);
-        survivor.host().write(".env", """
-                HOLDFAST_VIP=%s
-                HOLDFAST_TOKEN=%s
-                HOLDFAST_ALERTS=%s
-                HOLDFAST_POLICY=manual
-                """.formatted(AgentCluster.VIP, ContainerImage.TOKEN, AlertReceiver.URL));
-        on(survivor, "docker-compose up -d");
+        startComposeContainer(survivor, UnaryOperator.identity());
 
         awaitRaftIndex(survivor, "host/var/lib/holdfast");
         recoverWithInvalidSettings(cluster, words -> inContainer(survivor, words));
+    }
+
+    @Test
+    void containerWithoutSwarmDirectoryWarnsButStillRecovers(Lab lab) throws IOException {
+        SwarmCluster cluster = startSwarm(lab);
+        Dockerd survivor = cluster.engines().getLast();
+        startComposeContainer(survivor, file -> file.replaceFirst(".*/swarm:ro\n", ""));
+
+        Await.until(
+                "the warning", LONG, () -> inContainer(survivor, "status").contains("cannot read the Swarm's state"));
+        loseQuorum(cluster, words -> inContainer(survivor, words));
+        assertThat(inContainer(survivor, "heal now --yes")).endsWith("exit status 0");
+        awaitMessage("b recovered the Swarm");
     }
 
     @Test
@@ -94,8 +100,11 @@ class DockerRestartTest {
         Dockerd survivor = cluster.engines().getLast();
         long daemon = survivor.pid();
         Path settings = Path.of("/proc/" + daemon + "/root/etc/docker/daemon.json");
-        Files.writeString(settings, "{}");
+        Files.writeString(settings, VALID);
         assertThat(holdfast.apply("doctor")).doesNotContain(WOULD_NOT_START, "cannot read");
+
+        Files.writeString(settings, "{ \"log-opts\": { \"max-sze\": \"10m\" } }");
+        assertThat(holdfast.apply("doctor")).contains(WOULD_NOT_START, "unknown log opt 'max-sze'");
 
         boolean canValidate = !survivor.version().startsWith("20.");
         if (canValidate) {
@@ -115,7 +124,7 @@ class DockerRestartTest {
         awaitWebService(survivor);
         assertThat(survivor.pid()).isEqualTo(daemon);
 
-        Files.writeString(settings, MISTYPED.replace("log-opt", "log-opts"));
+        Files.writeString(settings, VALID);
         awaitMessage("b has recovered the Swarm");
         assertThat(survivor.pid()).isNotEqualTo(daemon);
         awaitWebService(survivor);
@@ -147,6 +156,19 @@ class DockerRestartTest {
         ContainerImage.load(engine);
         ContainerImage.provideSystemctl(engine);
         on(engine, ContainerImage.readmeLine(engine).replace("--env-file", "-e HOLDFAST_POLICY=manual --env-file"));
+    }
+
+    private static void startComposeContainer(Dockerd engine, UnaryOperator<String> editFile) throws IOException {
+        ContainerImage.installCompose(engine);
+        ContainerImage.provideSystemctl(engine);
+        engine.host().write("compose.yaml", editFile.apply(engine.host().read("compose.yaml")));
+        engine.host().write(".env", """
+                HOLDFAST_VIP=%s
+                HOLDFAST_TOKEN=%s
+                HOLDFAST_ALERTS=%s
+                HOLDFAST_POLICY=manual
+                """.formatted(AgentCluster.VIP, ContainerImage.TOKEN, AlertReceiver.URL));
+        on(engine, "docker-compose up -d");
     }
 
     private static String inContainer(Dockerd engine, String words) {

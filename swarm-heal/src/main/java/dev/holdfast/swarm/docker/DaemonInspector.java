@@ -3,6 +3,7 @@ package dev.holdfast.swarm.docker;
 import com.fasterxml.jackson.core.JacksonException;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.DaemonInfo;
 import java.io.IOException;
@@ -15,6 +16,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Pattern;
 
 /**
  * Reads the {@link DaemonInfo}, which includes the reasons not to restart Docker. A restart applies every edit to
@@ -23,6 +25,7 @@ import java.util.Optional;
 final class DaemonInspector {
     private static final Path DEFAULT_CONFIG_FILE = Path.of("/etc/docker/daemon.json");
     private static final int MAX_CONFIG_BYTES = 1 << 20;
+    private static final Pattern LOG_ERROR = Pattern.compile("unknown log opt|no log driver named");
 
     private final DockerApi api;
     private final DaemonValidator validator;
@@ -80,7 +83,8 @@ final class DaemonInspector {
             // Nothing shows which file belongs to the daemon behind this socket.
             return List.of();
         }
-        Optional<Path> customFile = daemon.flatMap(DaemonProcess::configFile);
+        Optional<Path> customFile =
+                daemon.flatMap(process -> process.flag("--config-file")).map(Path::of);
         Path file = customFile.orElse(DEFAULT_CONFIG_FILE);
         HostFiles files =
                 daemon.flatMap(process -> HostFiles.ofProcess(process.pid())).orElseGet(HostFiles::ofThisHost);
@@ -89,7 +93,10 @@ final class DaemonInspector {
         byte[] content = {};
         try (InputStream in = Files.newInputStream(files.resolve(file))) {
             content = in.readNBytes(MAX_CONFIG_BYTES);
-            errors.addAll(findSwarmConflicts(file, parse(content, version)));
+            JsonNode settings = parse(content, version);
+            errors.addAll(findSwarmConflicts(file, settings));
+            findLogError(settings, daemon)
+                    .ifPresent(error -> errors.add("Docker rejects the log-opts in " + file + ": " + error));
         } catch (JacksonException _) {
             return List.of(file + " is not valid JSON");
         } catch (IOException e) {
@@ -104,6 +111,26 @@ final class DaemonInspector {
                     .ifPresent(error -> errors.add("dockerd --validate rejects " + file + ": " + error));
         }
         return errors;
+    }
+
+    /**
+     * Asks the running daemon about the log options, which it checks when it starts but not with {@code --validate}.
+     * It applies the same check to a new container, and only then rejects the invalid name, so nothing is created
+     * ({@code Daemon.create} in Moby).
+     */
+    private Optional<String> findLogError(JsonNode settings, Optional<DaemonProcess> daemon) {
+        if (settings.path("log-opts").isEmpty()) {
+            return Optional.empty();
+        }
+        String driver = DockerJson.nonEmpty(DockerJson.text(settings, "log-driver"))
+                .or(() -> daemon.flatMap(process -> process.flag("--log-driver")))
+                .orElse("json-file");
+        ObjectNode container = DockerJson.JSON.createObjectNode();
+        container.putArray("Cmd").add("true");
+        container.withObject("/HostConfig/LogConfig").put("Type", driver).set("Config", settings.get("log-opts"));
+        return api.post("/containers/create?name=-", container) instanceof ApiReply.Refused<JsonNode> refused
+                ? Optional.of(refused.message()).filter(LOG_ERROR.asPredicate())
+                : Optional.empty();
     }
 
     private static boolean isBefore23(String version) {

@@ -14,7 +14,6 @@ import java.util.Optional;
  */
 record DaemonProcess(long pid, String program, List<String> flags) {
     private static final String NAME = "dockerd";
-    private static final String CONFIG_FLAG = "--config-file";
 
     /** Returns the host's daemon, or empty if this process sees none or several. */
     static Optional<DaemonProcess> find() {
@@ -64,14 +63,14 @@ record DaemonProcess(long pid, String program, List<String> flags) {
         }
     }
 
-    /** Returns the value of {@code --config-file}, if the daemon was started with that flag. */
-    Optional<Path> configFile() {
+    /** Returns the value of a flag such as {@code --config-file}, if the daemon was started with it. */
+    Optional<String> flag(String name) {
         for (int i = flags.size() - 1; i >= 0; i--) {
-            if (flags.get(i).startsWith(CONFIG_FLAG + "=")) {
-                return Optional.of(Path.of(flags.get(i).substring(CONFIG_FLAG.length() + 1)));
+            if (flags.get(i).startsWith(name + "=")) {
+                return Optional.of(flags.get(i).substring(name.length() + 1));
             }
-            if (i > 0 && flags.get(i - 1).equals(CONFIG_FLAG)) {
-                return Optional.of(Path.of(flags.get(i)));
+            if (i > 0 && flags.get(i - 1).equals(name)) {
+                return Optional.of(flags.get(i));
             }
         }
         return Optional.empty();

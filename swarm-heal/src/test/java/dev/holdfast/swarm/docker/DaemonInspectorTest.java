@@ -66,8 +66,8 @@ class DaemonInspectorTest {
             --config-file /a.json -H fd://              | /a.json
             --config-file /a.json --config-file=/b.json | /b.json
             """)
-    void findsTheConfigurationFileInTheFlags(String flags, @Nullable Path file) {
-        assertThat(new DaemonProcess(1, "dockerd", List.of(flags.split(" "))).configFile())
+    void findsTheConfigurationFileInTheFlags(String flags, @Nullable String file) {
+        assertThat(new DaemonProcess(1, "dockerd", List.of(flags.split(" "))).flag("--config-file"))
                 .isEqualTo(Optional.ofNullable(file));
     }
 }

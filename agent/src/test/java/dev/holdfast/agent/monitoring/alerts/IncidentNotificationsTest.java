@@ -270,6 +270,21 @@ class IncidentNotificationsTest {
     }
 
     @Test
+    void saysThatDockerIsDownAfterAFailedRestart() {
+        cluster.swarm().fail(Action.RESTART_DOCKER, "systemctl restart docker: exit status 1");
+        loseQuorum();
+        runUntil(cube03::isRestartingDocker);
+        cube03.setDocker(false);
+        cluster.run(240);
+
+        assertThat(cluster.messages())
+                .extracting(AlertMessage::text)
+                .anySatisfy(text -> assertThat(text)
+                        .contains("Docker is down, so cube03 cannot run any containers.", "systemctl start docker"))
+                .noneMatch(text -> text.contains("Overlay networks may not work"));
+    }
+
+    @Test
     void warnsOfUnreadableSwarmFilesButStillRecovers() {
         cluster.swarm().makeSwarmFilesUnreadable();
         cluster.run(600);
