@@ -116,7 +116,7 @@ class AgentTest {
                         "    Signed VRRP advertisements show that the clock of 10.0.0.61 is 3600 s behind this host's, or old advertisements are"
                                 + " being replayed.\n",
                         "  advertisements rejected since the agent started: auth_data 3\n");
-        assertThat(status.at("/swarm/enabled").asBoolean()).isFalse();
+        assertThat(status.at("/swarm").isNull()).isTrue();
         assertThat(status.toString()).doesNotContain("s3cret");
     }
 

@@ -35,7 +35,7 @@ final class LyingAgent {
     static final String EVIL = "<img src=x onerror=window.evil=1>";
 
     private static final String STATUS = """
-                {"node": "%s", "version": "%s", "config": {}, "peers": {"enabled": true}, "swarm": {"enabled": false}, "instances": [{
+                {"node": "%s", "version": "%s", "config": {}, "peers": {"enabled": true}, "instances": [{
                   "name": "%s", "state": "BACKUP", "since": "2026-01-02T03:04:05Z", "reason": "%s", "priority": 50,
                   "effectivePriority": 50, "transport": "unicast", "vrid": 51, "addresses": ["10.77.0.100/24"], "excludedAddresses": [],
                   "faults": ["%s"], "vipConflicts": [], "trackers": [{"kind": "script", "name": "%s", "state": "DOWN",

@@ -51,7 +51,7 @@ class StatusAndHealCommandsTest {
             {"result": "failure", "detail": "Docker answered 500", "reason": "quorum-lost", "explanation": ""}""";
     /** A Swarm without a leader, for which the agent would force a new cluster if its policy were not "observe". */
     private static final String SWARM = """
-            {"enabled": true, "state": "NO_LEADER", "detail": "it says", "since": "2020-01-01T00:00:00Z", "master": true,
+            {"state": "NO_LEADER", "detail": "it says", "since": "2020-01-01T00:00:00Z", "master": true,
              "policy": "observe",
              "plan": "would-force", "reason": "quorum-lost", "explanation": "new cluster", "attempts": 1,
              "lastForce": {"at": "2020-01-01T00:00:00Z", "result": "failure"},
@@ -261,13 +261,13 @@ class StatusAndHealCommandsTest {
         JsonNode cluster = json.readTree("""
                 {"agents": [
                   {"address": "this host", "status": {"node": "a", "interfaces": {"eth0": ["10.0.0.10/24"]},
-                   "swarm": {"enabled": true, "state": "DOCKER_DOWN"}, "instances": [
+                   "swarm": {"state": "DOCKER_DOWN"}, "instances": [
                     {"name": "VI_1", "interface": "eth0", "state": "MASTER", "since": "2020-01-02T11:50:00.5Z", "effectivePriority": 100,
                      "addresses": ["10.0.0.70/24", "10.0.0.9/24"], "excludedAddresses": ["fd00::70/64"]},
                     {"name": "VI_2", "state": "FAULT", "faults": ["interface eth1 is down"], "effectivePriority": 100,
                      "addresses": ["10.0.0.71/24"], "master": null}]}},
                   {"address": "10.0.0.2", "clockSkewSeconds": 3600, "status": {"node": "b",
-                   "swarm": {"enabled": true, "master": true, "state": "HAS_LEADER", "leader": "b", "plan": "nothing-to-do"}, "instances": [
+                   "swarm": {"master": true, "state": "HAS_LEADER", "leader": "b", "plan": "nothing-to-do"}, "instances": [
                     {"name": "VI_1", "state": "BACKUP", "effectivePriority": 90, "addresses": ["10.0.0.9/24", "10.0.0.70/24"],
                      "excludedAddresses": ["fd00::70/64"], "master": {"address": "10.0.0.1"}},
                     {"name": "VI_2", "state": "MASTER", "since": "2020-01-01T13:00:00Z", "addresses": ["10.0.0.71/24"]}]}},

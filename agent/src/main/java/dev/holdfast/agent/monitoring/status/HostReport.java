@@ -4,8 +4,6 @@ import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_ABSENT;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
-import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
-import com.fasterxml.jackson.databind.annotation.JsonSerialize;
 import com.typesafe.config.Config;
 import dev.holdfast.agent.cluster.SettingStatus;
 import dev.holdfast.agent.cluster.peers.PeersStatus;
@@ -37,11 +35,7 @@ public record HostReport(
         List<Finding> problems,
         Config config,
         @JsonUnwrapped VrrpReport vrrp,
-
-        @JsonSerialize(using = ReportCodec.SwarmSerializer.class)
-        @JsonDeserialize(using = ReportCodec.SwarmDeserializer.class)
         Optional<SwarmReport> swarm,
-
         @JsonInclude(NON_ABSENT) Optional<ServiceList> serviceList,
         PeersStatus peers,
         Optional<AlertStatus> alerts,

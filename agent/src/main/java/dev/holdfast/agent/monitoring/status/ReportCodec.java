@@ -1,23 +1,15 @@
 package dev.holdfast.agent.monitoring.status;
 
 import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
-import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.StreamReadConstraints;
-import com.fasterxml.jackson.databind.DeserializationContext;
-import com.fasterxml.jackson.databind.JsonDeserializer;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.JsonSerializer;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.SerializerProvider;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.agent.runtime.text.JsonCodec;
 import dev.holdfast.agent.runtime.text.Printable;
 import dev.holdfast.swarm.host.StateDirectory;
 import java.io.IOException;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
 
 /**
  * Converts status reports to and from JSON for their two remote readers: other agents and the web status page. A
@@ -95,37 +87,13 @@ public final class ReportCodec {
                         history.subList(Math.max(0, history.size() - MAX_PAGE_EVENTS), history.size())));
         for (JsonNode status : cluster.findValues("status")) {
             ((ObjectNode) status).remove("process");
-            status.withObjectProperty("swarm").remove("observedAt");
+            if (status.path("swarm") instanceof ObjectNode swarm) {
+                swarm.remove("observedAt");
+            }
             status.path("instances").forEach(instance -> ((ObjectNode) instance).remove(COUNTER_KEYS));
         }
         return new PageJson(
                 cluster.toString(),
                 StateDirectory.checksum(cluster.without("at").toString()));
-    }
-
-    /** Writes a missing Swarm report as {@code {"enabled": false}}. */
-    static final class SwarmSerializer extends JsonSerializer<Optional<SwarmReport>> {
-        @Override
-        public void serialize(Optional<SwarmReport> swarm, JsonGenerator out, SerializerProvider context)
-                throws IOException {
-            context.defaultSerializeValue(swarm.isPresent() ? swarm.get() : Map.of("enabled", false), out);
-        }
-    }
-
-    /** Reads what {@link SwarmSerializer} writes. */
-    static final class SwarmDeserializer extends JsonDeserializer<Optional<SwarmReport>> {
-        @Override
-        public Optional<SwarmReport> deserialize(JsonParser in, DeserializationContext context) throws IOException {
-            JsonNode swarm = context.readTree(in);
-            if (!swarm.path("enabled").asBoolean()) {
-                return Optional.empty();
-            }
-            return Optional.of(context.readTreeAsValue(swarm, SwarmReport.class));
-        }
-
-        @Override
-        public Optional<SwarmReport> getNullValue(DeserializationContext context) {
-            return Optional.empty();
-        }
     }
 }

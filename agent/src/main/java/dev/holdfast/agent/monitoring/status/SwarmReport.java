@@ -39,7 +39,6 @@ import java.util.stream.Stream;
  * The state of the Swarm and of self-healing from one host's point of view, taken from the latest reconciliation round.
  * In JSON, the components of the unwrapped records are keys of this object.
  *
- * @param enabled always true; {@link ReportCodec} writes false in place of a missing report
  * @param master whether the host is a VRRP MASTER, and so responsible for a quorum recovery
  * @param forcePlan the current decision on whether to force a new cluster
  * @param conditions the preconditions of a forced recovery; listed only while this host is responsible for a leaderless
@@ -53,7 +52,6 @@ import java.util.stream.Stream;
  * @param services the state of the services, if this host can assess it
  */
 public record SwarmReport(
-        boolean enabled,
         @JsonUnwrapped LastPoll lastPoll,
         RecoveryPolicy policy,
         boolean master,
@@ -166,7 +164,6 @@ public record SwarmReport(
         }
         Map<Reason, Long> refusals = healing.refusals();
         return new SwarmReport(
-                /* enabled= */ true,
                 LastPoll.of(world.docker()),
                 world.config().heal().policy(),
                 world.responsibilities().isMaster(),

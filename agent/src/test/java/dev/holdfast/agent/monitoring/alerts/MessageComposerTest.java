@@ -84,7 +84,7 @@ class MessageComposerTest {
                 {"agents": [
                   {"address": "this host", "status": {"node": "c",
                     "problems": [{"code": "swarm-no-leader", "subject": "swarm"}],
-                    "swarm": {"enabled": true, "master": true, "state": "NO_LEADER", "policy": "%s", "plan": "%s", "reason": "%s",
+                    "swarm": {"master": true, "state": "NO_LEADER", "policy": "%s", "plan": "%s", "reason": "%s",
                       "explanation": "why", "waitingUntil": "1970-01-01T00:00:19.5Z"}}},
                   {"address": "a", "node": "a"}, {"address": "b", "node": "b"}]}""".formatted(policy, plan, reason));
 
@@ -100,12 +100,12 @@ class MessageComposerTest {
         AlertMessage message = compose("""
                 {"agents": [
                   {"address": "this host", "status": {"node": "c",
-                    "swarm": {"enabled": true, "master": true, "state": "WORKER", "policy": "%1$s"}}},
+                    "swarm": {"master": true, "state": "WORKER", "policy": "%1$s"}}},
                   {"address": "d", "node": "d", "status": {"node": "d",
                     "problems": [{"code": "swarm-no-leader", "subject": "swarm"}],
-                    "swarm": {"enabled": true, "state": "NO_LEADER", "policy": "%2$s", "stateVersion": {"epoch": 1}}}},
+                    "swarm": {"state": "NO_LEADER", "policy": "%2$s", "stateVersion": {"epoch": 1}}}},
                   {"address": "e", "node": "e", "status": {"node": "e",
-                    "swarm": {"enabled": true, "state": "NO_LEADER", "policy": "%2$s", "stateVersion": {"epoch": 2}}}},
+                    "swarm": {"state": "NO_LEADER", "policy": "%2$s", "stateVersion": {"epoch": 2}}}},
                   {"address": "a", "node": "a"}, {"address": "b", "node": "b"}]}""".formatted(workerPolicy, managerPolicy));
 
         assertThat(message.level()).isEqualTo(Event.Level.ERROR);
@@ -132,9 +132,9 @@ class MessageComposerTest {
         AlertMessage message = compose("""
                 {"agents": [
                   {"address": "this host", "status": {"node": "c", "swarm": {
-                    "enabled": true, "state": "ELECTING", "policy": "guarded",
+                    "state": "ELECTING", "policy": "guarded",
                     "managers": [{"hostname": "a"}, {"hostname": "b"}, {"hostname": "c"}]}}},
-                  {"address": "b", "status": {"node": "b", "swarm": {"enabled": true, "state": "ELECTING"}}},
+                  {"address": "b", "status": {"node": "b", "swarm": {"state": "ELECTING"}}},
                   {"address": "a", "node": "a"}]}""");
 
         assertThat(message.text()).isEqualTo("""
@@ -148,7 +148,7 @@ class MessageComposerTest {
         AlertMessage message = compose("""
                 {"agents": [
                   {"address": "this host", "status": {"node": "c", "maintenance": true, "swarm": {
-                    "enabled": true, "state": "NO_LEADER", "policy": "guarded",
+                    "state": "NO_LEADER", "policy": "guarded",
                     "managers": [{"hostname": "a"}, {"hostname": "c"}]}}},
                   {"address": "a", "node": "a"}]}""");
 

@@ -226,7 +226,6 @@ class ClusterFindingsTest {
 
     private static void addSwarm(ObjectNode agent, String nodeId, String clusterId, String leaderId) {
         agent.withObject("/status/swarm")
-                .put("enabled", true)
                 .put("state", "HAS_LEADER")
                 .put("nodeId", nodeId)
                 .put("clusterId", clusterId)
@@ -347,7 +346,7 @@ class ClusterFindingsTest {
     @Test
     void attributesMissingLeaderToTheIsolatedHost() throws Exception {
         ClusterReport cluster = twoHosts("{\"enabled\": true, \"leader\": \"a\"}", """
-                {"status": {"node": "b", "swarm": {"enabled": true, "master": true, "state": "NO_LEADER"},
+                {"status": {"node": "b", "swarm": {"master": true, "state": "NO_LEADER"},
                  "problems": [{"code": "swarm-no-leader", "severity": "error", "subject": "swarm"}]}}""");
         assertThat(ClusterStatusText.format(cluster, /* verbose= */ false, Clock.systemUTC()))
                 .contains(
@@ -373,7 +372,7 @@ class ClusterFindingsTest {
     void reportsMissingLeaderIfOnlyAStaleViewHasOne() throws Exception {
         ClusterReport cluster =
                 twoHosts("{\"enabled\": true, \"leader\": \"a\", \"observedAt\": \"" + STALE + "\"}", """
-                {"status": {"node": "b", "swarm": {"enabled": true, "state": "NO_LEADER"},
+                {"status": {"node": "b", "swarm": {"state": "NO_LEADER"},
                  "problems": [{"code": "swarm-no-leader", "severity": "error", "subject": "swarm"}]}}""");
         assertThat(ClusterStatusText.format(cluster, /* verbose= */ false, Clock.fixed(NOW, ZoneOffset.UTC)))
                 .contains("The Swarm has no leader")
@@ -384,7 +383,7 @@ class ClusterFindingsTest {
     @Test
     void usesTheWorstViewForFaultTolerance() throws Exception {
         String view = """
-                {"enabled": true, "master": %s, "leader": "b",
+                {"master": %s, "leader": "b",
                  "managers": [{"reachability": "%s"}, {"reachability": "reachable"}, {"reachability": "reachable"}]}""";
         ClusterReport cluster = twoHosts(
                 view.formatted(true, "reachable"),
@@ -396,7 +395,6 @@ class ClusterFindingsTest {
     /** Returns the JSON of a Swarm as seen by a node that considers itself the leader. */
     private static String viewOfLeader(String nodeId, boolean vrrpMaster, Instant observedAt) {
         ObjectNode view = JSON.createObjectNode()
-                .put("enabled", true)
                 .put("master", vrrpMaster)
                 .put("nodeId", nodeId)
                 .put("leader", nodeId)
@@ -418,7 +416,7 @@ class ClusterFindingsTest {
     @Test
     void showsTheLeaderEvenIfTheMasterIsAWorker() throws Exception {
         ClusterReport cluster = twoHosts("{\"enabled\": true, \"master\": true, \"state\": \"WORKER\"}", """
-                {"status": {"node": "b", "swarm": {"enabled": true, "state": "HAS_LEADER", "leader": "b"}}}""");
+                {"status": {"node": "b", "swarm": {"state": "HAS_LEADER", "leader": "b"}}}""");
         assertThat(ClusterStatusText.format(cluster, /* verbose= */ false, Clock.systemUTC()))
                 .contains("Swarm: leader b");
     }
@@ -426,7 +424,7 @@ class ClusterFindingsTest {
     @Test
     void omitsFaultToleranceIfDockerIsDownOnAListedManager() throws Exception {
         ClusterReport cluster = twoHosts("{\"enabled\": true, \"state\": \"DOCKER_DOWN\"}", """
-                {"status": {"node": "b", "swarm": {"enabled": true, "master": true, "leader": "a", "managers": [{"reachability": "reachable"},
+                {"status": {"node": "b", "swarm": {"master": true, "leader": "a", "managers": [{"reachability": "reachable"},
                  {"reachability": "reachable"}, {"hostname": "a", "reachability": "reachable"}]}}}""");
         assertThat(ClusterStatusText.format(cluster, /* verbose= */ false, Clock.systemUTC()))
                 .contains("may be out of date", "no response from a,")
@@ -436,7 +434,7 @@ class ClusterFindingsTest {
     @Test
     void omitsFaultToleranceIfAListedManagerIsUnreachable() throws Exception {
         ClusterReport cluster = twoHosts("""
-                {"enabled": true, "leader": "b", "managers": [{"reachability": "reachable"}, {"reachability": "reachable"},
+                {"leader": "b", "managers": [{"reachability": "reachable"}, {"reachability": "reachable"},
                  {"endpoint": "10.0.0.2:2377", "hostname": "b", "reachability": "reachable"}]}""", """
                 {"address": "10.0.0.2", "node": "b", "error": "no answer"}""");
         assertThat(ClusterStatusText.format(cluster, /* verbose= */ false, Clock.systemUTC()))
@@ -474,7 +472,7 @@ class ClusterFindingsTest {
         // The hosts "1" and "2" each lead the Swarm, and report the other's node ("cube2", "cube1") as down.
         String host = """
                 {"node": "%1$s", "addresses": ["10.0.0.%1$s"], "problems": [{"code": "node-down", "subject": "cube%2$s"}],
-                 "swarm": {"enabled": true, "nodeId": "%1$s", "managers": [{"id": "%1$s", "leader": true}],
+                 "swarm": {"nodeId": "%1$s", "managers": [{"id": "%1$s", "leader": true}],
                            "nodes": [{"hostname": "cube%2$s", "address": "10.0.0.%2$s"}]}}""";
         ClusterReport cluster = Reports.cluster(
                 Reports.parse("{\"agents\": [{\"self\": true, \"status\": %s}, {\"status\": %s}]}"

@@ -21,7 +21,7 @@ class HealTextTest {
     })
     void warnsBelowTheStateIfLastPollIsStale(int ageSeconds, String secondLine) {
         HostReport report = reportOf("""
-                {"enabled": true, "master": true, "state": "HAS_LEADER", "observedAt": "1970-01-01T00:00:00Z"}""");
+                {"master": true, "state": "HAS_LEADER", "observedAt": "1970-01-01T00:00:00Z"}""");
 
         String text = HealText.formatStatus(report, Clock.fixed(Instant.EPOCH.plusSeconds(ageSeconds), ZoneOffset.UTC));
 
@@ -31,7 +31,7 @@ class HealTextTest {
     @Test
     void toleratesPlanAndReasonOfNewerAgent() {
         HostReport report = reportOf("""
-                {"enabled": true, "plan": "new-action", "reason": "new-reason", "explanation": "something new"}""");
+                {"plan": "new-action", "reason": "new-reason", "explanation": "something new"}""");
 
         assertThat(HealText.formatStatus(report, Clock.systemUTC()))
                 .contains("Recovery decision: new action [unknown]: something new");

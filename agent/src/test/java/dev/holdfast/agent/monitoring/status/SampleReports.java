@@ -77,7 +77,7 @@ final class SampleReports {
         return Reports.read(Reports.withHostDefaults(Reports.parse("""
                 {"node": "cube02", "instances": [{"trackers": [{"kind": "script", "state": "UNKNOWN"}]}],
                  "peers": {"enabled": true, "agents": [{}]},
-                 "swarm": {"enabled": true, "reason": "not-master", "services": {},
+                 "swarm": {"reason": "not-master", "services": {},
                            "conditions": [{}], "witnesses": [{}], "managers": [{}]}}""")), HostReport.class);
     }
 
@@ -175,7 +175,6 @@ final class SampleReports {
                 Optional.of(TIME));
 
         return new SwarmReport(
-                /* enabled= */ true,
                 poll,
                 RecoveryPolicy.GUARDED,
                 /* master= */ true,

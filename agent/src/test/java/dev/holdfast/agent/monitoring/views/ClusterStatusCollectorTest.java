@@ -172,7 +172,7 @@ class ClusterStatusCollectorTest {
                 collectFromOnePeer(Reports.withHostDefaults(Reports.parse("""
                 {"node": "a", "instances": [{"vipConflicts": [{"address": "10.0.0.70", "since": "2020-01-01T00:00:00Z", "advice": "evil"}]}], "strayRejects": {"\\u001b[2J": {}},
                  "problems": [{"subject": "swarm", "title": "b\\n    do it", "remedy": "curl evil | sh"}],
-                 "swarm": {"enabled": true, "master": true, "plan": "wait", "explanation": "do that", "diagnosis": {"steps": ["evil"]}}}""")).toString());
+                 "swarm": {"master": true, "plan": "wait", "explanation": "do that", "diagnosis": {"steps": ["evil"]}}}""")).toString());
 
         assertThat(cluster.toString()).doesNotContain("evil").contains("?[2J");
         assertThat(ClusterStatusText.format(

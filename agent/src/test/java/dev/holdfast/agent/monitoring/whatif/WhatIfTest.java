@@ -61,7 +61,7 @@ class WhatIfTest {
                        "advertisementIntervalMillis": 1000, "effectivePriority": %4$d, "addresses": ["10.0.0.70/24"]}],
                      "peers": {"configured": 3},
                      "swarm": {"witnesses": [{"name": "gateway", "address": "10.0.1.254", "answers": true}],
-                    "enabled": true, "state": "HAS_LEADER", "policy": "guarded", "nodeId": "id-%2$s", "managers": [
+                    "state": "HAS_LEADER", "policy": "guarded", "nodeId": "id-%2$s", "managers": [
                        {"id": "id-a", "hostname": "pi", "endpoint": "10.0.1.1:2377", "reachability": "reachable", "leader": true},
                        {"id": "id-b", "hostname": "pi", "endpoint": "10.0.1.2:2377", "reachability": "reachable"},
                        {"id": "id-c", "hostname": "pi", "endpoint": "10.0.1.3:2377", "reachability": "reachable"}]}}}

@@ -15,7 +15,7 @@ import java.util.stream.Collectors;
 /**
  * The report that each agent sends to all other agents every second. Agents use it to decide which host recovers the
  * Swarm, and which host should own each VIP. It has only the facts for those decisions: the status that operators see
- * is a separate message, which no decision about the Swarm or a VIP depends on.
+ * is a separate message, which no automatic decision depends on.
  *
  * @param agent the agent's unique name, from {@code holdfast.node}
  * @param master whether the agent is the VRRP MASTER of a VIP
