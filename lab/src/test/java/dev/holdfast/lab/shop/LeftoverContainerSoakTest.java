@@ -11,6 +11,7 @@ import dev.holdfast.lab.EndToEnd;
 import dev.holdfast.lab.Lab;
 import dev.holdfast.lab.Swarm;
 import dev.holdfast.lab.SwarmCluster;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -55,10 +56,22 @@ class LeftoverContainerSoakTest {
         assertThat(status).doesNotContain("service update").contains(KILL.formatted(leftover));
         assertThat(status).containsSubsequence("An old container of db is still running on h2", "without its data");
         Message alert = awaitAlert("container-left-running/db/" + leftover);
+        assertThat(messages).filteredOn(Message::critical).first().isEqualTo(alert);
         assertThat(alert.title()).isEqualTo("An old container of db is still running on h2");
         assertThat(alert.text()).endsWith("Action: " + KILL.formatted(leftover)).doesNotContain("service update");
 
+        // Any other container on the volume also keeps the command back.
+        home.docker(
+                "run", "--detach", "--name=look", "--volume=db:/data", Dockerd.IMAGE, "/bin/busybox", "sleep", "9999");
         home.docker("kill", leftover);
+        Await.until(
+                "the leftover to be gone", Await.LIMIT, () -> !status(manager).contains(leftover));
+        Await.holdsFor(
+                "the command to be withheld",
+                Duration.ofSeconds(8),
+                () -> !status(manager).contains("node.hostname==h2"));
+        System.out.println(status(manager));
+        home.docker("kill", "look");
         Matcher moveBack = Await.value("the command that moves db back", Await.LIMIT, () -> {
             Matcher command = Pattern.compile("docker (service update --constraint-add node.hostname==h2 db)")
                     .matcher(status(manager));
@@ -75,9 +88,12 @@ class LeftoverContainerSoakTest {
         home.docker("restart", restarted);
         alert = awaitAlert("volume-shared/db/" + restarted);
         assertThat(alert.title()).isEqualTo("Two containers of db are running on the same volume");
-        assertThat(alert.text()).isEqualTo("""
-                Swarm has replaced container %s on h2, but both it and its replacement are still running. That can corrupt the data, so verify the most recent writes afterward.
-                Action: %s""".formatted(restarted, KILL.formatted(restarted)));
+        // The lines in between mention that db is not running, if its last two outages add up to an alert.
+        assertThat(alert.text())
+                .startsWith(
+                        "Swarm has replaced container " + restarted
+                                + " on h2, but both it and its replacement are still running. That can corrupt the data, so verify the most recent writes afterward.\n")
+                .endsWith("\nAction: " + KILL.formatted(restarted));
         assertThat(home.readVolume("db", "second-writer")).isNotEmpty();
         home.docker("kill", restarted);
         awaitOnlyWarnings(agent);

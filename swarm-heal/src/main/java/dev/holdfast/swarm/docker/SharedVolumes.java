@@ -40,8 +40,7 @@ import java.util.stream.IntStream;
 final class SharedVolumes {
 
     private static final String SERVICE_LABEL = "com.docker.swarm.service.id";
-    private static final String NEWEST_TASKS =
-            "/containers/json" + DockerApi.filter("label", SERVICE_LABEL) + "&limit=1000";
+    private static final String NEWEST_CONTAINERS = "/containers/json?all=true&limit=1000";
 
     /**
      * Limits how many stopped containers are inspected for a service in a crash loop. The value is the default length
@@ -60,8 +59,9 @@ final class SharedVolumes {
     private static final Duration MAX_LOCK_WAIT = Duration.ofSeconds(60);
 
     /**
-     * A task container, as the container list describes it.
+     * A container, as the container list describes it.
      *
+     * @param serviceId empty for a standalone container
      * @param slot identifies the replica; a task and its replacements have the same slot, even if the service was
      *     removed and created again in between
      * @param data the volume names and host paths of the local data that it may write to
@@ -74,7 +74,12 @@ final class SharedVolumes {
             Instant created,
             boolean running,
             Set<String> data,
-            Optional<Path> lock) {}
+            Optional<Path> lock) {
+
+        String shortId() {
+            return "%.12s".formatted(id);
+        }
+    }
 
     /**
      * The period during which a container last ran.
@@ -89,12 +94,9 @@ final class SharedVolumes {
         }
 
         boolean overlaps(Run other) {
-            boolean bothRunning = isRunning() && other.isRunning();
-            // After a power failure, a host without a battery-backed clock may boot with an earlier time, which makes
-            // the recorded times meaningless.
-            boolean clockWentBack = end.isBefore(start) || other.end.isBefore(other.start);
             return !Collections.disjoint(listed.data(), other.listed.data())
-                    && (bothRunning || (!clockWentBack && start.isBefore(other.end) && other.start.isBefore(end)));
+                    && start.isBefore(other.end)
+                    && other.start.isBefore(end);
         }
 
         boolean hasSameLockAs(Run other) {
@@ -107,15 +109,31 @@ final class SharedVolumes {
     /** Returns the reports for this host, each with the last time at which it applied. */
     static ApiReply<Map<SharedVolume, Instant>> find(DockerApi api, Instant now) {
         MountClassifier mounts = MountClassifier.ofThisHost(api);
-        return api.list(NEWEST_TASKS, Container.class, container -> toListedContainer(container, mounts))
+        return api.list(NEWEST_CONTAINERS, Container.class, container -> toListedContainer(container, mounts))
                 .map(containers -> {
                     Map<SharedVolume, Instant> reports = new HashMap<>();
                     containers.stream()
-                            .filter(listed -> !listed.data().isEmpty())
+                            .filter(listed -> !listed.serviceId().isEmpty()
+                                    && !listed.data().isEmpty())
                             .collect(Collectors.groupingBy(ListedContainer::slot))
-                            .forEach((_, slot) -> addReports(inspectSlot(api, slot, now), now, reports));
+                            .forEach((_, slot) -> {
+                                addReports(inspectSlot(api, slot, now), now, reports);
+                                findOtherUser(slot, containers).ifPresent(report -> reports.put(report, now));
+                            });
                     return reports;
                 });
+    }
+
+    /** Finds a container that uses the data of a slot that no longer runs on this host, for example to inspect it. */
+    private static Optional<SharedVolume> findOtherUser(List<ListedContainer> slot, List<ListedContainer> all) {
+        ListedContainer last = slot.getFirst();
+        if (slot.stream().anyMatch(ListedContainer::running)) {
+            return Optional.empty();
+        }
+        return all.stream()
+                .filter(other -> other.running() && !Collections.disjoint(other.data(), last.data()))
+                .findFirst()
+                .map(other -> new SharedVolume(last.serviceId(), other.shortId(), State.OTHER_USER));
     }
 
     private static ListedContainer toListedContainer(Container container, MountClassifier mounts) {
@@ -177,19 +195,21 @@ final class SharedVolumes {
 
     /** Compares each container of a slot with the newer ones. */
     private static void addReports(List<Run> newestFirst, Instant now, Map<SharedVolume, Instant> reports) {
+        // After a power failure, a host without a battery-backed clock may boot with an earlier time, which makes the
+        // recorded times meaningless.
+        boolean clockWentBack = newestFirst.stream().anyMatch(run -> run.end().isBefore(run.start()));
         BinaryOperator<Instant> later = BinaryOperator.maxBy(Instant::compareTo);
         for (int i = 0; i < newestFirst.size(); i++) {
             Run old = newestFirst.get(i);
             // The old container's own service may have been removed, so the report names the slot's current one.
             Function<State, SharedVolume> report = state -> new SharedVolume(
-                    newestFirst.getFirst().listed().serviceId(),
-                    "%.12s".formatted(old.listed().id()),
-                    state);
+                    newestFirst.getFirst().listed().serviceId(), old.listed().shortId(), state);
             if (old.restarted()) {
                 reports.put(report.apply(State.LEFTOVER), now);
             }
             for (Run newer : newestFirst.subList(0, i)) {
                 classify(old, newer, newestFirst.getFirst(), now)
+                        .filter(state -> state != State.ENDED || !clockWentBack)
                         .ifPresent(state -> reports.merge(
                                 report.apply(state),
                                 state == State.ENDED ? Collections.min(List.of(old.end(), newer.end())) : now,

@@ -81,7 +81,9 @@ class SharedVolumesTest {
             }
         };
 
-        assertThat(find(new Task("new", "10:30:00", null), old)).isEmpty();
+        Task older = new Task("older", "10:00:00", "10:40:00");
+
+        assertThat(find(new Task("new", "10:30:00", null), old, older)).isEmpty();
     }
 
     @Test
@@ -98,6 +100,16 @@ class SharedVolumesTest {
         replacement.created = Instant.EPOCH;
 
         assertThat(find(replacement, new Task(OLD_ID, "01:00:00", null))).isEqualTo("OVERLAPPING");
+    }
+
+    @Test
+    void reportsAStandaloneContainerOnlyWhileTheServiceIsAway() throws IOException {
+        Task standalone = new Task(OLD_ID, "10:20:01", "10:20:00");
+        standalone.serviceId = "";
+        standalone.name = "";
+
+        assertThat(find(standalone, new Task("task", "10:00:00", "10:10:00"))).isEqualTo("OTHER_USER");
+        assertThat(find(standalone, new Task("task", "10:00:00", null))).isEmpty();
     }
 
     @Test

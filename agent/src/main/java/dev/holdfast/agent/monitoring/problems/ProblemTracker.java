@@ -57,6 +57,9 @@ public final class ProblemTracker {
      */
     private static final Duration ERROR_DELAY = Duration.ofSeconds(39);
 
+    /** Long enough for Swarm to replace a task with the default restart delay, even on a busy host. */
+    private static final Duration SHORT_DELAY = Duration.ofSeconds(14);
+
     /** The delay for warnings, and for errors that concern a host whose state has changed within this time. */
     private static final Duration LONG_DELAY = Duration.ofMinutes(2);
 
@@ -263,6 +266,7 @@ public final class ProblemTracker {
         return switch (finding.code().definition().delay()) {
             case USUAL -> usual;
             case NONE -> Duration.ZERO;
+            case SHORT -> SHORT_DELAY;
             case LONG -> LONG_DELAY;
             case NONE_WITHOUT_MAJORITY ->
                 causeFires && (presence.isMajorityMissing() || presence.areAllManagersDown()) ? Duration.ZERO : usual;

@@ -6,10 +6,10 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * A host's report of a container that Swarm has replaced or given up, but that uses, or has used, the local data that
- * its service's next task needs. Two containers that write to the same data can corrupt it.
+ * A host's report of a container that uses, or has used, the local data that a service's next task needs. It is usually
+ * one that Swarm has replaced or given up. Two containers that write to the same data can corrupt it.
  *
- * @param containerId the short ID of the old container, or the placeholder {@code CONTAINER} if the ID is malformed
+ * @param containerId the short ID of that container, or the placeholder {@code CONTAINER} if the ID is malformed
  */
 public record SharedVolume(String serviceId, String containerId, State state) {
 
@@ -19,7 +19,7 @@ public record SharedVolume(String serviceId, String containerId, State state) {
      */
     private static final Pattern SHORT_ID = Pattern.compile("[0-9a-f]{12}");
 
-    /** What the old container is doing, most urgent first. Several states can apply to one container. */
+    /** What the container is doing, most urgent first. Several states can apply to one container. */
     public enum State {
         /** It is running beside its replacement, and no lock keeps the two apart. */
         OVERLAPPING,
@@ -28,7 +28,12 @@ public record SharedVolume(String serviceId, String containerId, State state) {
         /** It was started again, as by {@code docker restart}, after Swarm had seen its task end. */
         LEFTOVER,
         /** It has overlapped with its replacement, and one of the two has stopped since. */
-        ENDED
+        ENDED,
+        /**
+         * It is not an old task, but uses the data while the service does not run on the host. That is harmless until
+         * the service returns, so it causes no finding.
+         */
+        OTHER_USER
     }
 
     public SharedVolume {

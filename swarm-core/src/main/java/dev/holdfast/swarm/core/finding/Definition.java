@@ -19,6 +19,8 @@ public record Definition(
         /** A short time for an error. Longer for a warning, or if a recent change on a host may explain the error. */
         USUAL,
         NONE,
+        /** A few seconds, for an error that is never transient, but may be about to turn into a worse one. */
+        SHORT,
         /** As long as for a warning. */
         LONG,
         /** None if the cause is firing and too many managers are down for a quorum, and otherwise the usual time. */

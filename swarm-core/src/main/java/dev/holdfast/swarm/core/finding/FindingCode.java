@@ -547,8 +547,10 @@ public enum FindingCode implements LabeledEnum {
             step: Check the service's log and verify its most recent writes. If the data is damaged, restore a backup.
             """),
 
+    // The delay lets one notification cover a replacement that starts on the same volume, but ends before the
+    // consequences are announced.
     /** A container of a stateful service was restarted by hand, and is running outside of Swarm's control. */
-    CONTAINER_LEFT_RUNNING(error().causedBy(SAME_SUBJECT, VOLUME_SHARED), """
+    CONTAINER_LEFT_RUNNING(error().delay(Delay.SHORT).causedBy(SAME_SUBJECT, VOLUME_SHARED), """
             title: An old container of {service} is still running on {containerHost}
             detail: Container {container} was restarted by hand, so Swarm no longer manages it.
             detail: A task that starts on {containerHost} would use the same volume, which can corrupt the data.
@@ -568,7 +570,7 @@ public enum FindingCode implements LabeledEnum {
             title: {subject} is down until {dataHost} is available
             detail: Its data is on {dataHost}.
             detail if pinned: Do not run docker stack deploy in the meantime, because that removes Holdfast's temporary pin.
-            step if volumeInUse: {subject} cannot safely start on {dataHost} until its old container there has exited.
+            step if volumeInUse: {subject} cannot safely start on {dataHost} while a container there is using its volume.
             step if dataHostDown: Check that {dataHost} is up and reachable, and that Docker is running there.
             step if dataHostOnHold: Wait until the old tasks on {dataHost} have stopped, and do not activate it before then.
             step if dataHostInactive: sudo docker node update --availability active {dataHost}
@@ -583,7 +585,7 @@ public enum FindingCode implements LabeledEnum {
             title if replicated: A replica of {subject} was moved to {currentHosts|or} without its data
             title: {subject} was moved to {currentHosts|or} without its data
             detail: The old volume is on {formerHosts}.
-            step if volumeInUse: {subject} cannot safely start on {dataHost} until its old container there has exited.
+            step if volumeInUse: {subject} cannot safely start on {dataHost} while a container there is using its volume.
             step if dataHostDown: Check that {dataHost} is up and reachable, and that Docker is running there.
             step if dataHostOnHold: Wait until the old tasks on {dataHost} have stopped, and do not activate it before then.
             step if dataHostInactive: sudo docker node update --availability active {dataHost}

@@ -150,12 +150,11 @@ final class PlacementFindings {
                 .with("dataHostInactive", !isOnHold && !node.get().active());
     }
 
-    /** Returns whether the host's agent reports a container of the service. Swarm would not wait for it to exit. */
+    /** Returns whether the host's agent reports a container on the volume. Swarm would not wait for it to exit. */
     private static boolean isVolumeInUse(String host, SwarmService spec, World world) {
         return findLiveNode(host, world.persistentState().taskMap())
                 .flatMap(node -> world.node(node.id()))
-                .flatMap(world::runningServicesOn)
-                .filter(serviceIds -> serviceIds.contains(spec.id()))
+                .filter(node -> world.isDataInUse(spec.id(), node))
                 .isPresent();
     }
 

@@ -36,7 +36,9 @@ final class SharedVolumeFindings {
 
     /** With the update order {@code start-first}, the operator has asked for overlaps, but not for leftovers. */
     private static boolean isUnwanted(SharedVolume shared, SwarmService service) {
-        return service.localData() && (!service.template().startFirst() || shared.state() == State.LEFTOVER);
+        return service.localData()
+                && shared.state() != State.OTHER_USER
+                && (!service.template().startFirst() || shared.state() == State.LEFTOVER);
     }
 
     private static Finding describe(SharedVolume shared, String service, String host) {

@@ -227,6 +227,14 @@ public record World(
         return byNode;
     }
 
+    /** Returns whether the node's agent reports a running container that has the service's data mounted. */
+    public boolean isDataInUse(String serviceId, SwarmNode node) {
+        return runningServicesOn(node).orElse(Set.of()).contains(serviceId)
+                || sharedVolumesByNode().getOrDefault(node.id(), Set.of()).stream()
+                        .anyMatch(shared ->
+                                shared.serviceId().equals(serviceId) && shared.state() != SharedVolume.State.ENDED);
+    }
+
     /**
      * Returns whether a container of the service is running outside of Swarm's control. Swarm would start a new task on
      * its volume without waiting for it, so Holdfast must neither start the service nor recommend that.

@@ -29,9 +29,22 @@ class SecondWriterTest {
 
         assertThat(swarm.findingText(FindingCode.DATA_LEFT_BEHIND)).isEqualTo("""
                 db was moved to host2 without its data. The old volume is on host3.
-                db cannot safely start on host3 until its old container there has exited.
+                db cannot safely start on host3 while a container there is using its volume.
                 To continue without the data on host3:
                 sudo docker service update --constraint-add node.hostname==host2 --label-add holdfast.abandon=host3 db""");
+    }
+
+    @Test
+    void withholdsTheMoveBackWhileAnyOtherContainerUsesTheVolume() {
+        DataFixture moved = new DataFixture();
+        moved.runsOn("m1").poll().runsOn("m2").poll();
+        assertThat(moved.findingText(FindingCode.DATA_LEFT_BEHIND)).contains("node.hostname==host1");
+
+        var report = new SharedVolume("db", "0123456789ab", SharedVolume.State.OTHER_USER);
+        moved.builder.stub(new Query.FindSharedVolumes(), Map.of(report, Instant.EPOCH));
+
+        assertThat(moved.findingText(FindingCode.DATA_LEFT_BEHIND)).doesNotContain("node.hostname==host1");
+        assertThat(moved.findingText(FindingCode.VOLUME_SHARED)).isEmpty();
     }
 
     @Test
@@ -56,7 +69,7 @@ class SecondWriterTest {
 
         assertThat(swarm.findingText(FindingCode.DATA_HOST_UNAVAILABLE)).isEqualTo("""
                 db is down until host3 is available. Its data is on host3.
-                db cannot safely start on host3 until its old container there has exited.
+                db cannot safely start on host3 while a container there is using its volume.
                 Or, if host3 is permanently lost, start the service on another host without its data:
                 sudo docker service update --constraint-rm node.hostname==host3 --label-add holdfast.abandon=host3 db""");
     }
