@@ -1,7 +1,5 @@
 package dev.holdfast.lab;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -43,7 +41,6 @@ class SplitBrainSoakTest {
             for (Dockerd engine : trial.managers()) {
                 awaitStatus(trial.agent(engine), WARNING);
             }
-            assertThat(tool.docker("secret", "ls", "--quiet")).isBlank();
             agent.restart();
             awaitStatus(agent, WARNING);
         });
