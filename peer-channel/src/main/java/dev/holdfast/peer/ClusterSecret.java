@@ -87,8 +87,8 @@ public final class ClusterSecret {
     }
 
     /**
-     * Returns the id of the {@link #advertisementKey}, from 1 to 255. The id is derived from the secret and not from its
-     * position in the configuration, because hosts may list their secrets in any order.
+     * Returns the id of the {@link #advertisementKey}, from 1 to 255. The id is derived from the secret and not from
+     * its position in the configuration, because hosts may list their secrets in any order.
      */
     public int advertisementKeyId() {
         return 1 + Byte.toUnsignedInt(derive("advert key id, 1", 1)[0]) % 255;

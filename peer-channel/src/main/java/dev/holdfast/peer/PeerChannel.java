@@ -192,7 +192,8 @@ public final class PeerChannel implements AutoCloseable {
     public interface PeerHandler {
 
         /**
-         * Returns the response, which must fit into {@link PeerLimits#maxFrameBytes()}. An exception closes the connection.
+         * Returns the response, which must fit into {@link PeerLimits#maxFrameBytes()}. An exception closes the
+         * connection.
          *
          * @param from the name in the caller's certificate
          */

@@ -13,7 +13,8 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Freezes the keys that are derived from a cluster's token. Hosts are upgraded one at a time. If a new version derived
- * other keys, old and new hosts would reject each other's certificates and VRRP advertisements, and the cluster would split.
+ * other keys, old and new hosts would reject each other's certificates and VRRP advertisements, and the cluster would
+ * split.
  *
  * <p>The expected values were computed with an independent implementation of HKDF. Never update them.
  */

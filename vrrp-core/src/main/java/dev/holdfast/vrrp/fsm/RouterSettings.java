@@ -47,7 +47,7 @@ public record RouterSettings(
     /** The priority of the router that owns the addresses (RFC 9568 section 5.2.4). */
     public static final int OWNER_PRIORITY = 255;
 
-    /** @throws IllegalArgumentException if a value is outside the ranges above; the message says which are accepted */
+    /** @throws IllegalArgumentException if a value is out of range */
     public RouterSettings {
         requirePriority(priority);
         if (version == VrrpVersion.V2 && source.family() == IpFamily.IPV6) {

@@ -83,7 +83,7 @@ public record IpAddress(IpFamily family, long high, long low) implements Compara
         }
     }
 
-    /** Whether the address is link-local: fe80::/10 or 169.254.0.0/16. */
+    /** Returns whether the address is link-local: fe80::/10 or 169.254.0.0/16. */
     public boolean isLinkLocal() {
         return switch (family) {
             case IPV4 -> low >>> 16 == 0xA9FE;
@@ -91,7 +91,7 @@ public record IpAddress(IpFamily family, long high, long low) implements Compara
         };
     }
 
-    /** Whether the address is multicast: 224.0.0.0/4 or ff00::/8. */
+    /** Returns whether the address is multicast: 224.0.0.0/4 or ff00::/8. */
     public boolean isMulticast() {
         return isMulticast(family, high, low);
     }

@@ -68,7 +68,7 @@ public record EffectivePriority(int priority, List<String> faults, boolean inDou
             }
         }
 
-        /** Whether this tracker alone keeps its instance in FAULT. */
+        /** Returns whether this tracker alone keeps its instance in FAULT. */
         public boolean isFault() {
             return weight == 0 && up == reverse;
         }

@@ -36,7 +36,7 @@ public record Advertisement(
     /** The maximum number of addresses, which is limited by the count field. */
     public static final int MAX_ADDRESSES = 255;
 
-    /** @throws IllegalArgumentException if a value is outside the ranges above; the message says which are accepted */
+    /** @throws IllegalArgumentException if a value is out of range */
     public Advertisement {
         addresses = List.copyOf(addresses);
         require(

@@ -194,7 +194,7 @@ public final class AdvertisementReader {
         return authenticationType;
     }
 
-    /** Whether an HMAC trailer follows the message. */
+    /** Returns whether an HMAC trailer follows the message. */
     public boolean hasTrailer() {
         return hasTrailer;
     }

@@ -20,7 +20,7 @@ public record HmacSettings(List<HmacKey> keys, int activeKeyId, HmacMode mode, i
 
     private static final long SECOND_NANOS = 1_000_000_000L;
 
-    /** @throws IllegalArgumentException if a value is outside the ranges above; the message says which are accepted */
+    /** @throws IllegalArgumentException if a value is out of range */
     public HmacSettings {
         keys = List.copyOf(keys);
         if (keys.stream().map(HmacKey::id).distinct().count() != keys.size()) {
@@ -42,7 +42,7 @@ public record HmacSettings(List<HmacKey> keys, int activeKeyId, HmacMode mode, i
         return Math.clamp(threeIntervals, 5, MAX_WINDOW_SECONDS);
     }
 
-    /** Whether advertisements of this router carry a trailer. */
+    /** Returns whether advertisements of this router carry a trailer. */
     public boolean signs() {
         return mode != HmacMode.RECEIVE_ONLY;
     }

@@ -76,7 +76,7 @@ public final class Ipv4Header {
     }
 
     /**
-     * Writes a header for a raw socket with IP_HDRINCL; see raw(7). The header has no options and sets "don't
+     * Writes a header for a raw socket with IP_HDRINCL; see raw(7). The header has no options and sets "do not
      * fragment", so the identification field is meaningless (RFC 6864 section 4.1). That field is set to 1, because the
      * kernel would replace a 0. The kernel also fills in the checksum.
      *
@@ -110,7 +110,7 @@ public final class Ipv4Header {
         return destination;
     }
 
-    /** The time to live, 0..255. */
+    /** Returns the time to live, 0..255. */
     public int ttl() {
         return ttl;
     }

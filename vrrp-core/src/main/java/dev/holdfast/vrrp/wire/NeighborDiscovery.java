@@ -29,7 +29,7 @@ public final class NeighborDiscovery {
     private static final int ICMP_AT = 14 + 40;
     private static final int ICMP_LENGTH = 32;
 
-    /** An IPv6 group's Ethernet address is 33:33 and the group's last 32 bits (RFC 2464 section 7). */
+    /** An IPv6 group's MAC address is 33:33 and the group's last 32 bits (RFC 2464 section 7). */
     private static final long GROUP_MAC = 0x3333_0000_0000L;
 
     private static final IpAddress ALL_NODES = IpAddress.parse("ff02::1");
@@ -65,7 +65,7 @@ public final class NeighborDiscovery {
     /**
      * Parses the ICMPv6 message at the buffer's position as a neighbor advertisement, without modifying the buffer.
      *
-     * @return empty if it is not an advertisement, or has no Ethernet address
+     * @return empty if it is not an advertisement, or has no MAC address
      */
     public static Optional<AddressClaim> parseAdvertisement(ByteBuffer icmp) {
         ByteBuffer in = icmp.slice();

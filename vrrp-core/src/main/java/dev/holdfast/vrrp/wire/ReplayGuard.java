@@ -68,8 +68,8 @@ final class ReplayGuard {
 
     /**
      * Returns whether the timestamp in a stored sequence number is outside the time window. Such a number no longer
-     * applies, so that a sender is accepted again after its clock was set back. This is safe, because the caller rejects
-     * a replay of the packet with that number as stale.
+     * applies, so that a sender is accepted again after its clock was set back. This is safe, because the caller
+     * rejects a replay of the packet with that number as stale.
      */
     private static boolean hasExpired(long sequence, int windowSeconds, long utcSeconds) {
         return windowSeconds != HmacSettings.MONOTONIC

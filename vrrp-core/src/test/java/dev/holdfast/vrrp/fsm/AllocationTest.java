@@ -19,7 +19,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** The steady state, advertisements in and advertisements out, makes no garbage. */
+/** Checks that sending and receiving advertisements allocates no memory in the steady state. */
 class AllocationTest {
     private static final int ROUNDS = 1_000_000;
     private static final long INTERVAL = 10_000_000L;

@@ -24,12 +24,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * What the state machine answers, as lines that a person can read beside RFC 9568 section 6.4. A case is a folder; its
- * {@code input.jsonl} has the rule and the router in its first line and an event in each further one, at a time in
- * milliseconds or, without one, when the router's timer is due. Its {@code output.jsonl} has the actions, and after those of
- * one event the state and when the timer is due now. Options that a router does not name are as in the RFC.
+ * Compares the state machine's actions with recordings that can be read alongside RFC 9568 section 6.4.
  *
- * <p>Run with {@code -Dholdfast.conformance.regenerate=true} to write the outputs anew, and then read the difference.
+ * <p>Each case is a directory. The first line of its {@code input.jsonl} describes the rule and the router, whose
+ * options default to those of the RFC. Every other line is an event, which happens at the given time in milliseconds,
+ * or else when the router's timer is due. {@code output.jsonl} lists the actions of each event, followed by the
+ * resulting state and deadline.
+ *
+ * <p>To update the outputs, run with {@code -Dholdfast.conformance.regenerate=true} and review the diff.
  */
 class ConformanceTest {
     private static final Path CASES = Path.of("src/test/resources/conformance");

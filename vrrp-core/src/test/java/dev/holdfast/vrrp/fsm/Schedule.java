@@ -9,17 +9,17 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * What a simulation goes through: the hosts, what befalls them, and the last blow after they have agreed.
+ * A simulation scenario: the hosts, a period of random faults, and one final failure after they have converged.
  *
- * @param seed also mixes the fate of each advertisement
- * @param hosts their settings
- * @param driftPpm how much faster than the truth each host's clock runs, in millionths
- * @param shortest the shortest interval of any host, in ns
- * @param interval the longest one, the measure of everything that takes time
- * @param signed whether advertisements are signed, by wall clocks that may be wrong
- * @param maxDelay how long an advertisement travels and how late a timer rings, at most
- * @param troubles in the order of their times
- * @param blow what happens to the MASTER, or to the others, when all is quiet
+ * @param seed also determines the loss and delay of each advertisement
+ * @param hosts the settings of each host's router
+ * @param driftPpm how much each host's clock runs fast, in parts per million
+ * @param shortest the shortest advertisement interval of any host, in nanoseconds
+ * @param interval the longest advertisement interval, to which all other durations are scaled
+ * @param signed whether advertisements are signed, using wall clocks that may be wrong
+ * @param maxDelay the maximum delay of an advertisement or a timer
+ * @param faults the faults, in chronological order
+ * @param finalFailure the final failure
  */
 record Schedule(
         long seed,
@@ -29,28 +29,30 @@ record Schedule(
         long interval,
         boolean signed,
         long maxDelay,
-        List<Trouble> troubles,
-        Blow blow) {
+        List<Fault> faults,
+        FinalFailure finalFailure) {
 
     static final int MAX_HOSTS = 5;
 
-    /** The virtual address, which is also the only one of some owners. */
+    /** The VIP, which is also the only one of some owners. */
     static final IpAddress VIP = IpAddress.parse("10.9.9.9");
 
-    /** In so many schedules one is signed: it takes ten times as long. */
+    /** One in this many schedules uses signing, which takes ten times as long to simulate. */
     private static final int ONE_SIGNED_IN = 400;
 
-    /** Longer than a schedule: no clock comes to a time twice, so that no recording is ever young again. */
+    /**
+     * Longer than any schedule, so that no clock shows the same time twice and an old packet never becomes fresh again.
+     */
     private static final int CLOCK_STEP_SECONDS = 1000;
 
     /** Far more than a bad oscillator; enough to break the order of neighboring priorities. */
     static final int MAX_DRIFT_PPM = 5000;
 
-    /** How long the trouble lasts, in {@link #interval}s. */
-    static final int TROUBLE_INTERVALS = 30;
+    /** How long the period of faults lasts, in {@link #interval}s. */
+    static final int FAULT_INTERVALS = 30;
 
-    /** What the MASTER can come to, or the others. */
-    enum Blow {
+    /** The kinds of final failure. */
+    enum FinalFailure {
         NONE,
         KILL,
         SHUT_DOWN,
@@ -74,7 +76,7 @@ record Schedule(
         };
         int longestFactor = version == VrrpVersion.V3 && random.nextInt(3) == 0 ? 6 : 1;
         long interval = shortest * longestFactor;
-        // Far below the distance of two neighboring deadlines would be too kind, above it the races get their turn.
+        // The delay must sometimes exceed the gap between two deadlines, or no races would occur.
         long maxDelay = shortest / List.of(10, 100, 1000).get(random.nextInt(3));
         boolean preempt = random.nextInt(3) > 0;
         long preemptDelay = random.nextBoolean() ? 0 : random.nextLong(5 * interval);
@@ -108,27 +110,35 @@ record Schedule(
                     random.nextInt(4) == 0));
             drift.add(drifting ? random.nextInt(-MAX_DRIFT_PPM, MAX_DRIFT_PPM + 1) : 0);
         }
-        List<Trouble> troubles = new ArrayList<>();
+        List<Fault> faults = new ArrayList<>();
         for (int i = 0; i < count; i++) {
             if (signed && random.nextBoolean()) {
-                troubles.add(new Trouble(0, wrongClock(random, i)));
+                faults.add(new Fault(0, wrongClock(random, i)));
             }
-            troubles.add(new Trouble(random.nextLong(2 * interval), new Trouble.Boot(i)));
+            faults.add(new Fault(random.nextLong(2 * interval), new Fault.Boot(i)));
         }
-        for (long at = 0; at < TROUBLE_INTERVALS * interval; at += random.nextLong(1, 4 * interval)) {
-            troubles.add(new Trouble(at, kind(random, random.nextInt(count), interval, longestFactor)));
+        for (long at = 0; at < FAULT_INTERVALS * interval; at += random.nextLong(1, 4 * interval)) {
+            faults.add(new Fault(at, kind(random, random.nextInt(count), interval, longestFactor)));
         }
         if (random.nextInt(3) > 0) {
             // Most of the time they all come back in the end, so that the last blow has somebody left to follow.
             for (int i = 0; i < count; i++) {
-                troubles.add(new Trouble(TROUBLE_INTERVALS * interval, new Trouble.Boot(i)));
-                troubles.add(new Trouble(TROUBLE_INTERVALS * interval, new Trouble.Fault(i, false)));
+                faults.add(new Fault(FAULT_INTERVALS * interval, new Fault.Boot(i)));
+                faults.add(new Fault(FAULT_INTERVALS * interval, new Fault.Tracker(i, false)));
             }
         }
-        Collections.sort(troubles);
-        Blow blow = Blow.values()[random.nextInt(Blow.values().length)];
+        Collections.sort(faults);
+        FinalFailure finalFailure = FinalFailure.values()[random.nextInt(FinalFailure.values().length)];
         return new Schedule(
-                seed, List.copyOf(hosts), List.copyOf(drift), shortest, interval, signed, maxDelay, troubles, blow);
+                seed,
+                List.copyOf(hosts),
+                List.copyOf(drift),
+                shortest,
+                interval,
+                signed,
+                maxDelay,
+                faults,
+                finalFailure);
     }
 
     /** An address that no other host ever has; which of two hosts has the higher one depends on the number. */
@@ -136,38 +146,38 @@ record Schedule(
         return new IpAddress(IpFamily.IPV4, 0, 0x0A000001L + (long) number * MAX_HOSTS + host);
     }
 
-    /** The same with these troubles alone. */
-    Schedule with(List<Trouble> fewer) {
-        return new Schedule(seed, hosts, driftPpm, shortest, interval, signed, maxDelay, fewer, blow);
+    /** Returns a copy with only these faults. */
+    Schedule with(List<Fault> fewer) {
+        return new Schedule(seed, hosts, driftPpm, shortest, interval, signed, maxDelay, fewer, finalFailure);
     }
 
-    private static Trouble.Kind wrongClock(SplittableRandom random, int host) {
-        return new Trouble.SetClock(host, CLOCK_STEP_SECONDS * random.nextInt(-1_000_000, 1_000_000));
+    private static Fault.Kind wrongClock(SplittableRandom random, int host) {
+        return new Fault.SetClock(host, CLOCK_STEP_SECONDS * random.nextInt(-1_000_000, 1_000_000));
     }
 
-    private static Trouble.Kind kind(SplittableRandom random, int host, long interval, int longestFactor) {
+    private static Fault.Kind kind(SplittableRandom random, int host, long interval, int longestFactor) {
         return switch (random.nextInt(23)) {
-            case 0 -> new Trouble.Split(random.nextInt(1 << MAX_HOSTS));
-            case 1, 2 -> new Trouble.Mend();
-            case 3 -> new Trouble.Lose(random.nextInt(3) == 0 ? random.nextInt(600) : 0);
-            case 4 -> new Trouble.Kill(host);
-            case 5 -> new Trouble.ShutDown(host);
-            case 6, 7 -> new Trouble.Boot(host);
-            case 8 -> new Trouble.Stall(host, random.nextLong(8 * interval));
-            case 9 -> new Trouble.Pause(host, random.nextLong(8 * interval));
-            case 10 -> new Trouble.Fault(host, true);
-            case 11 -> new Trouble.Fault(host, false);
-            case 12 -> new Trouble.Slow(random.nextBoolean());
-            case 13 -> random.nextBoolean() ? new Trouble.Deafen(host) : new Trouble.Mute(host);
-            case 14 -> new Trouble.Unstop();
-            case 15 -> new Trouble.Reload(host, random.nextInt(1, longestFactor + 1), random.nextBoolean());
-            case 16 -> new Trouble.Leave(host);
-            case 17, 18 -> new Trouble.Handover(host);
-            case 19 -> new Trouble.Readdress(host, random.nextInt(40));
+            case 0 -> new Fault.Split(random.nextInt(1 << MAX_HOSTS));
+            case 1, 2 -> new Fault.Mend();
+            case 3 -> new Fault.Lose(random.nextInt(3) == 0 ? random.nextInt(600) : 0);
+            case 4 -> new Fault.Kill(host);
+            case 5 -> new Fault.ShutDown(host);
+            case 6, 7 -> new Fault.Boot(host);
+            case 8 -> new Fault.Stall(host, random.nextLong(8 * interval));
+            case 9 -> new Fault.Pause(host, random.nextLong(8 * interval));
+            case 10 -> new Fault.Tracker(host, true);
+            case 11 -> new Fault.Tracker(host, false);
+            case 12 -> new Fault.Slow(random.nextBoolean());
+            case 13 -> random.nextBoolean() ? new Fault.Deafen(host) : new Fault.Mute(host);
+            case 14 -> new Fault.Unstop();
+            case 15 -> new Fault.Reload(host, random.nextInt(1, longestFactor + 1), random.nextBoolean());
+            case 16 -> new Fault.Leave(host);
+            case 17, 18 -> new Fault.Handover(host);
+            case 19 -> new Fault.Readdress(host, random.nextInt(40));
             case 20 -> wrongClock(random, host);
             // Rarely: it goes on advertising to everybody, which takes time.
-            case 21 -> new Trouble.Foreign(random.nextInt(4) > 0 ? -1 : random.nextInt(256));
-            default -> new Trouble.Priority(host, random.nextInt(1, 255));
+            case 21 -> new Fault.Foreign(random.nextInt(4) > 0 ? -1 : random.nextInt(256));
+            default -> new Fault.Priority(host, random.nextInt(1, 255));
         };
     }
 
@@ -184,7 +194,7 @@ record Schedule(
                     .append(driftPpm.get(i))
                     .append(" ppm");
         }
-        troubles.forEach(trouble -> text.append('\n').append(trouble));
-        return text.append("\nthen the last blow: ").append(blow).toString();
+        faults.forEach(fault -> text.append('\n').append(fault));
+        return text.append("\nthen the last blow: ").append(finalFailure).toString();
     }
 }

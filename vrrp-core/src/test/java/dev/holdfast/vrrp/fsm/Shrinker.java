@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
 
-/** Delta debugging (Zeller, Hildebrandt 2002): leaves out of a failing list whatever it fails without. */
+/** Minimizes a failing list by delta debugging (Zeller and Hildebrandt, 2002). */
 final class Shrinker {
     private Shrinker() {}
 

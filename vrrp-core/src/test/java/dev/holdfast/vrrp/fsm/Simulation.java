@@ -26,23 +26,22 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Some routers on one link that loses, delays, doubles and reorders advertisements and falls apart, with clocks that drift, and with
- * whatever a {@link Schedule} has for them; all on a virtual clock. The state machine, the codec and the signatures are the real
- * ones. After the trouble comes a quiet time, in which the routers have to agree, and then the MASTER is hit once more.
+ * Simulates several routers on a virtual clock, using the real state machine, codec and signatures. The link loses,
+ * delays, duplicates and reorders advertisements, and can be partitioned. The clocks drift. After the faults of a
+ * {@link Schedule}, the routers get time to converge, and then the MASTER fails once more.
  *
- * <p>Some things outlive the trouble: wall clocks that differ, another virtual router with the same id, and an owner that speaks from
- * the virtual address. A kernel drops what comes from an address that it holds itself, until the engine listens for one who
- * claims it.
+ * <p>Some conditions outlast the faults: differing wall clocks, an unrelated virtual router with the same ID, and an
+ * address owner that sends from the VIP. As in Linux, a host that has the VIP drops the owner's packets until the
+ * engine notices the owner's claim.
  *
- * <p>What is checked, beside what each host checks of its own router: after quiet exactly one MASTER in each connected part,
- * and none that another should have preempted; addresses with the MASTER alone; without trouble no gap longer than
- * Master_Down_Interval, and two MASTERs no longer than one advertisement interval; no change once all have agreed; no more
- * advertisements than timers and events account for; no advertisement of a MASTER that slept.
+ * <p>After convergence, each partition must have exactly one MASTER, which no other router should have preempted, which
+ * alone has the VIPs, and which does not change. Without faults, no gap may exceed Master_Down_Interval, and two
+ * MASTERs may not overlap for more than one interval. At all times, a router may only send the advertisements that its
+ * timers and events account for, and a stalled MASTER may send none.
  *
- * <p>In a planned handover: who has resigned neither advertises nor announces until it is MASTER anew. Who holds the
- * addresses and is not MASTER has handed over, and heard its successor no longer ago than
- * {@link VirtualRouter#ANNOUNCEMENT_TIMEOUT_NANOS} when it was last told anything. Once all is quiet, at no time between the order
- * and the successor's reign are the addresses with nobody, and who has handed over leaves the role with its successor.
+ * <p>In a handover, a router that has resigned must neither advertise nor announce until it is MASTER again, and may
+ * keep the VIPs for at most {@link VirtualRouter#ANNOUNCEMENT_TIMEOUT_NANOS} after it has heard its successor. Without
+ * faults, some host must have the VIPs throughout, and the former MASTER must not preempt its successor.
  */
 final class Simulation {
     /** Many times what any schedule needs. */
@@ -70,7 +69,7 @@ final class Simulation {
     private final long longestWait;
 
     private final long longestContest;
-    /** One that speaks from the virtual address. */
+    /** One that speaks from the VIP. */
     private final boolean hasLonelyOwner;
 
     private long now;
@@ -110,7 +109,7 @@ final class Simulation {
      * Runs the schedule of this seed.
      *
      * @param transitions hears the reason of each change of state
-     * @throws AssertionError if an invariant breaks; the message has the seed, the shortest list of troubles found that
+     * @throws AssertionError if an invariant breaks; the message has the seed, the shortest list of faults found that
      *     breaks one too, and what happened then
      */
     static void run(long seed, Consumer<TransitionReason> transitions) {
@@ -123,18 +122,18 @@ final class Simulation {
     }
 
     private static AssertionError explain(Schedule schedule, Throwable first) {
-        List<Trouble> shortest =
-                Shrinker.shrink(schedule.troubles(), troubles -> failure(schedule.with(troubles), null) != null);
+        List<Fault> shortest =
+                Shrinker.shrink(schedule.faults(), faults -> failure(schedule.with(faults), null) != null);
         Schedule shrunk = schedule.with(shortest);
         List<String> trace = new ArrayList<>();
         Throwable again = failure(shrunk, trace);
         List<String> tail = trace.subList(Math.max(0, trace.size() - 60), trace.size());
         return new AssertionError(
-                "seed %d fails: %s%nShrunk from %d to %d troubles: %s%n%s%n%s"
+                "seed %d fails: %s%nShrunk from %d to %d faults: %s%n%s%n%s"
                         .formatted(
                                 schedule.seed(),
                                 first.getMessage(),
-                                schedule.troubles().size(),
+                                schedule.faults().size(),
                                 shortest.size(),
                                 again == null ? "fails only at times: not deterministic" : again.getMessage(),
                                 shrunk,
@@ -152,10 +151,10 @@ final class Simulation {
     }
 
     private void run() {
-        for (Trouble trouble : schedule.troubles()) {
-            schedule(trouble.at(), () -> happen(trouble.kind()));
+        for (Fault fault : schedule.faults()) {
+            schedule(fault.at(), () -> happen(fault.kind()));
         }
-        long troubleEnds = Schedule.TROUBLE_INTERVALS * interval;
+        long troubleEnds = Schedule.FAULT_INTERVALS * interval;
         runUntil(troubleEnds);
         lossPermille = 0;
         slow = false;
@@ -173,7 +172,7 @@ final class Simulation {
             settling += withDrift(longestHandover());
         }
         settle(settling);
-        switch (schedule.blow()) {
+        switch (schedule.finalFailure()) {
             case SLEEPING_BACKUPS -> letBackupsSleep();
             case LEAVE, HAND_OVER -> handOver();
             default -> strike();
@@ -196,7 +195,7 @@ final class Simulation {
         checkAgreement();
         runUntil(settled + 6 * interval);
         checkAgreement();
-        check(lastTransition <= settled, "the state still changes long after the trouble");
+        check(lastTransition <= settled, "the state still changes long after the faults");
     }
 
     private void runUntil(long end) {
@@ -211,39 +210,39 @@ final class Simulation {
         watch();
     }
 
-    private void happen(Trouble.Kind kind) {
+    private void happen(Fault.Kind kind) {
         note(kind);
         switch (kind) {
-            case Trouble.Boot(int host) -> hosts.get(host).boot();
-            case Trouble.Kill(int host) -> hosts.get(host).kill();
-            case Trouble.ShutDown(int host) -> hosts.get(host).shutDown();
-            case Trouble.Leave(int host) -> hosts.get(host).leave();
-            case Trouble.Handover(int host) -> hosts.get(host).handOver();
-            case Trouble.Stall(int host, long nanos) -> hosts.get(host).stall(nanos, true);
-            case Trouble.Pause(int host, long nanos) -> hosts.get(host).stall(nanos, false);
-            case Trouble.Split(int parts) -> hosts.forEach(h -> h.part = parts >> h.index & 1);
-            case Trouble.Mend() -> hosts.forEach(h -> h.part = 0);
-            case Trouble.Lose(int permille) -> lossPermille = permille;
-            case Trouble.Slow(boolean on) -> slow = on;
-            case Trouble.Deafen(int host) -> hosts.get(host).deaf = true;
-            case Trouble.Mute(int host) -> hosts.get(host).mute = true;
-            case Trouble.Unstop() -> hosts.forEach(Host::unstop);
-            case Trouble.Fault(int host, boolean failed) ->
+            case Fault.Boot(int host) -> hosts.get(host).boot();
+            case Fault.Kill(int host) -> hosts.get(host).kill();
+            case Fault.ShutDown(int host) -> hosts.get(host).shutDown();
+            case Fault.Leave(int host) -> hosts.get(host).leave();
+            case Fault.Handover(int host) -> hosts.get(host).handOver();
+            case Fault.Stall(int host, long nanos) -> hosts.get(host).stall(nanos, true);
+            case Fault.Pause(int host, long nanos) -> hosts.get(host).stall(nanos, false);
+            case Fault.Split(int parts) -> hosts.forEach(h -> h.part = parts >> h.index & 1);
+            case Fault.Mend() -> hosts.forEach(h -> h.part = 0);
+            case Fault.Lose(int permille) -> lossPermille = permille;
+            case Fault.Slow(boolean on) -> slow = on;
+            case Fault.Deafen(int host) -> hosts.get(host).deaf = true;
+            case Fault.Mute(int host) -> hosts.get(host).mute = true;
+            case Fault.Unstop() -> hosts.forEach(Host::unstop);
+            case Fault.Tracker(int host, boolean failed) ->
                 hosts.get(host)
                         .happens(
                                 failed
                                         ? new VrrpEvent.FaultRaised(TransitionReason.TRACKER_FAILED)
                                         : new VrrpEvent.FaultCleared());
-            case Trouble.Priority(int host, int priority) -> {
+            case Fault.Priority(int host, int priority) -> {
                 if (hosts.get(host).settings.priority() != RouterSettings.OWNER_PRIORITY) {
                     hosts.get(host).happens(new VrrpEvent.PriorityChanged(priority));
                 }
             }
-            case Trouble.Reload(int host, int intervals, boolean preempt) ->
+            case Fault.Reload(int host, int intervals, boolean preempt) ->
                 hosts.get(host).reload(intervals * schedule.shortest(), preempt);
-            case Trouble.Readdress(int host, int number) -> hosts.get(host).readdress(Schedule.address(host, number));
-            case Trouble.SetClock(int host, int seconds) -> hosts.get(host).clockAhead = seconds;
-            case Trouble.Foreign(int priority) -> {
+            case Fault.Readdress(int host, int number) -> hosts.get(host).readdress(Schedule.address(host, number));
+            case Fault.SetClock(int host, int seconds) -> hosts.get(host).clockAhead = seconds;
+            case Fault.Foreign(int priority) -> {
                 boolean isNew = foreignPriority < 0;
                 foreignPriority = priority;
                 if (isNew) {
@@ -292,10 +291,10 @@ final class Simulation {
             runUntil(now + maxDelay);
         }
         int part = master.part;
-        note(schedule.blow() + " " + master);
+        note(schedule.finalFailure() + " " + master);
         // Where clocks differ, a resignation is believed when it is repeated to one who asks, and these are gone by
         // then.
-        boolean resigns = switch (schedule.blow()) {
+        boolean resigns = switch (schedule.finalFailure()) {
             case SHUT_DOWN, FAULT -> !schedule.signed();
             default -> false;
         };
@@ -304,7 +303,7 @@ final class Simulation {
                 .mapToLong(h -> resigns ? h.skewNanos() : h.router.masterDownNanos())
                 .min()
                 .orElse(Long.MAX_VALUE);
-        switch (schedule.blow()) {
+        switch (schedule.finalFailure()) {
             case NONE, SLEEPING_BACKUPS, LEAVE, HAND_OVER -> {}
             case KILL -> master.kill();
             case SHUT_DOWN -> master.shutDown();
@@ -337,12 +336,12 @@ final class Simulation {
             runUntil(now + maxDelay);
         }
         int part = master.part;
-        boolean forGood = schedule.blow() == Schedule.Blow.LEAVE;
+        boolean forGood = schedule.finalFailure() == Schedule.FinalFailure.LEAVE;
         List<Host> others = hosts.stream()
                 .filter(h -> h != master && h.part == part && h.isAble())
                 .toList();
         long skew = others.stream().mapToLong(Host::skewNanos).min().orElse(Long.MAX_VALUE);
-        note(schedule.blow() + " " + master);
+        note(schedule.finalFailure() + " " + master);
         if (forGood) {
             master.leave();
         } else {
@@ -374,7 +373,7 @@ final class Simulation {
             check(
                     hosts.stream().anyMatch(h -> h.part == part && h.holdsAddresses),
                     "the addresses are with nobody after ",
-                    schedule.blow(),
+                    schedule.finalFailure(),
                     " of ",
                     master);
             check(now <= followed || !master.isMaster() || !sameInterval, master, " is still or again MASTER");
@@ -382,7 +381,10 @@ final class Simulation {
         check(!master.holdsAddresses || !sameInterval, master, " still or again holds the addresses");
     }
 
-    /** Who wakes up after the advertisements of a living MASTER were lost on it must not take over. */
+    /**
+     * Checks that a BACKUP does not take over when it resumes from a pause in which it missed a live MASTER's
+     * advertisements.
+     */
     private void letBackupsSleep() {
         long before = lastTransition;
         for (Host host : hosts) {
@@ -395,7 +397,7 @@ final class Simulation {
         check(lastTransition == before, "a backup that slept took over from a living master");
     }
 
-    /** Without trouble, a part is never long without a MASTER and never long with two. */
+    /** Checks that, without faults, a partition is only briefly without a MASTER or with two. */
     private void watch() {
         if (lossPermille > 0 || slow) {
             troubledUntil = Math.max(troubledUntil, now + 2 * interval);
@@ -473,8 +475,8 @@ final class Simulation {
             if (receiver == sender || receiver.part != sender.part || sender.mute || receiver.deaf) {
                 continue;
             }
-            // The fate of an advertisement does not depend on earlier ones, or a shrunk schedule would be another
-            // story.
+            // The loss and delay of an advertisement must not depend on earlier ones, or shrinking a schedule would
+            // change the remaining events.
             long fate = draw(sender.index, receiver.index, sender.messages);
             boolean lost = (fate >>> 10 & 0x3FF) < lossPermille * 1024L / 1000;
             int copies = lost ? 0 : (fate & 0x3F) == 0 ? 2 : 1;
@@ -499,7 +501,7 @@ final class Simulation {
         }
     }
 
-    /** A number from 0 that the seed and three others settle. */
+    /** Returns a non-negative pseudorandom number that depends only on the seed and the arguments. */
     private long draw(long a, long b, long c) {
         long mixed = schedule.seed() * 0x9E3779B97F4A7C15L + (a << 48 ^ b << 40 ^ c);
         mixed = (mixed ^ mixed >>> 30) * 0xBF58476D1CE4E5B9L;
@@ -529,7 +531,7 @@ final class Simulation {
         }
     }
 
-    /** One host: it obeys its router, and checks that the router asks for nothing that makes no sense. */
+    /** A simulated host, which performs its router's actions and checks that they are consistent. */
     private final class Host {
         private final int index;
         private final int driftPpm;
@@ -619,7 +621,7 @@ final class Simulation {
             }
         }
 
-        /** Without a word; the kernel takes the addresses away. */
+        /** Kills the agent without a resignation. The kernel removes the VIPs. */
         void kill() {
             running = false;
             holdsAddresses = false;
@@ -638,7 +640,7 @@ final class Simulation {
             happens(new VrrpEvent.Leave());
         }
 
-        /** Nobody can take an address from a host that has no other one; the engine refuses. */
+        /** Nobody can take an address from a host that has no other one; the engine rejects. */
         void handOver() {
             if (!hasNoOtherAddress()) {
                 happens(new VrrpEvent.Handover());

@@ -16,7 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Stories that take more than one event; single steps are in {@link VirtualRouterTableTest}. */
+/** Tests sequences of events. {@link VirtualRouterTableTest} covers single transitions. */
 class VirtualRouterTest {
     private static final long SECOND = 1_000_000_000L;
     private static final long MILLI = 1_000_000L;

@@ -30,7 +30,7 @@ public sealed interface VrrpEvent {
     record PriorityChanged(int priority) implements VrrpEvent {}
 
     /**
-     * The host can't serve any more.
+     * The host cannot serve any more.
      *
      * @param reason what failed
      */

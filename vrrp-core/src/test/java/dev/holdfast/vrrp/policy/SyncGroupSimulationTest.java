@@ -20,8 +20,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Two or three hosts on two links, a virtual router on each link and both in one group, while links are cut, hosts fail and
- * restart: on each host the two never differ, and after the trouble one host holds both.
+ * Two or three hosts on two links, a virtual router on each link and both in one group, while links are cut, hosts fail
+ * and restart: on each host the two never differ, and after the trouble one host holds both.
  */
 @Tag("slow")
 class SyncGroupSimulationTest {

@@ -30,8 +30,8 @@ class SyncGroupTest {
     private long now;
 
     /**
-     * The group's states before, what happens to its first member, its states after (B, M, F, I; R: BACKUP and ready), and
-     * who resigned.
+     * The group's states before, what happens to its first member, its states after (B, M, F, I; R: BACKUP and ready),
+     * and who resigned.
      */
     @ParameterizedTest
     @CsvSource(textBlock = """

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Whatever arrives as protocol 112: it is refused by name, or it means what its bytes say. */
+/** Whatever arrives as protocol 112: it is rejected by name, or it means what its bytes say. */
 @Tag("fuzz")
 @Timeout(60)
 class AdvertisementFuzzTest {

@@ -275,8 +275,8 @@ class HmacAuthenticationTest {
     }
 
     /**
-     * All that was ever said, questions and answers too, said again in any order to a host whose clock shows none of those times: it
-     * asks each time, and nothing passes for an advertisement.
+     * All that was ever said, questions and answers too, said again in any order to a host whose clock shows none of
+     * those times: it asks each time, and nothing passes for an advertisement.
      */
     @Test
     void neverTakesReplayForLiveMaster() {

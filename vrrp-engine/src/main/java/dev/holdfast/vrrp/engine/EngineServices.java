@@ -16,20 +16,8 @@ import dev.holdfast.vrrp.net.IpAddress;
 import java.util.function.BiPredicate;
 
 /**
- * The services that all instances share. Use them only on the event loop.
- *
- * @param libc system calls
- * @param timers creates timers on the event loop
- * @param watches watches descriptors for input
- * @param network the current links and addresses
- * @param addressInstaller changes addresses
- * @param promotion sets promote_secondaries
- * @param neighborSocket announces addresses and asks for other holders
- * @param rateLimiter limits the rate of announcements
- * @param netlink reads and changes links
- * @param arpSettings changes the ARP settings of the parent interfaces of virtual MACs
- * @param listener the rest of the agent
- * @param isVirtual whether an address on the named interface is virtual, and so not usable as a source address
+ * The services that all instances share, which {@link AdvertisementServices} and its parent interfaces document. Use
+ * them only on the event loop.
  */
 record EngineServices(
         Libc libc,

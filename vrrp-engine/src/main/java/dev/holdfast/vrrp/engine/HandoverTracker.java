@@ -55,7 +55,7 @@ final class HandoverTracker {
         return result;
     }
 
-    /** Whether a handover is running. Claims by other hosts are then no conflict. */
+    /** Returns whether a handover is in progress, during which another host's claim to a VIP is not a conflict. */
     boolean isRunning() {
         return running;
     }
@@ -67,12 +67,12 @@ final class HandoverTracker {
         }
     }
 
-    /** Whether a handover is running and no successor has advertised yet. */
+    /** Returns whether a handover is running and no successor has advertised yet. */
     boolean isWithoutSuccessor() {
         return running && successor == null;
     }
 
-    /** Completes the handover if it has ended; call it after each event of the router. */
+    /** Completes the handover if it has ended. Call this after each event of the router. */
     void settle(long now, String instance, LastAdvertisement lastAdvertisement) {
         if (!running || router.isHandingOver()) {
             return;

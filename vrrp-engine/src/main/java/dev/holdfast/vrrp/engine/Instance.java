@@ -46,21 +46,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One virtual router on this host. It feeds datagrams, deadlines and faults to its state machine and runs the resulting
- * actions. Advertisements come in through {@link AdvertisementAdapter} and go out through {@link AdvertisementPublisher}.
- * Errors are reported to the listener and never stop the loop. Use it only on the event loop.
+ * One virtual router on this host. It passes packets, timer expirations and faults to its {@link VirtualRouter} state
+ * machine, and performs the resulting actions. Advertisements arrive through the {@link AdvertisementAdapter}, and are
+ * sent by the {@link AdvertisementPublisher}.
+ *
+ * <p>A <em>rival</em> is another host that acts as MASTER while this one is. Errors are reported to the listener, and
+ * never stop the event loop. Use this class only on that loop.
  */
 final class Instance implements AdvertisementReceiver, Announcer.Owner {
     private static final Logger LOG = LoggerFactory.getLogger(Instance.class);
     private static final Duration MIN_RIVAL_RETENTION = Duration.ofSeconds(10);
 
-    /** A rival that resigns has stopped on purpose, so its host probably lives on. */
+    /** How long the status shows a rival that has resigned. It was stopped on purpose, so it will probably return. */
     private static final Duration RESIGNED_RIVAL_RETENTION = Duration.ofMinutes(10);
 
-    /** A loop that is this late has stalled. */
+    /** If a MASTER's timer fires later than this, the event loop has stalled. */
     private static final long LATE_NANOS = 5_000_000;
 
-    /** The least time that a rival gets to finish its own hook. */
+    /** The minimum time that a rival must be silent to count as gone, which lets its own hooks finish first. */
     private static final long RIVAL_QUIET_NANOS = 3_000_000_000L;
 
     private static final long RETRY_SENDING_NANOS = 2_000_000_000;
@@ -93,17 +96,20 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
 
     private long now;
 
-    /** When to test sending again, after this host gave way because it could not send. */
+    /** When to send the next test advertisement, after this host has yielded because it could not send. */
     private long retrySendingAtNanos = Long.MAX_VALUE;
 
-    /** MASTER: when the last rival counts as gone. */
+    /** When the last rival counts as gone, unless it is heard again. */
     private long rivalGoneAtNanos = Long.MAX_VALUE;
 
     private VrrpAction.@Nullable StateChanged unreportedTransition;
     private EventTime since = EventTime.now();
     private long lastTransitionNanos;
 
-    /** Without resignations, because those may still arrive after a handover. */
+    /**
+     * The number of advertisements received before the last transition. Resignations are not counted, because they can
+     * still arrive after a handover.
+     */
     private long advertisementsAtTransition;
 
     private TransitionReason reason = TransitionReason.STARTED;
@@ -125,7 +131,7 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
         this.lastAdvertisement = adapter.last();
         this.handovers = new HandoverTracker(router);
         this.timers = List.of(
-                // Every turn begins by running the state machine, so its timer needs no work of its own.
+                // Every event begins by expiring the state machine's timer, so there is nothing else to do.
                 timer(router::deadlineNanos, () -> {}),
                 timer(announcer::deadlineNanos, () -> announcer.announceDue(now)),
                 timer(link::retryAtNanos, this::reconcile),
@@ -141,9 +147,10 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
     }
 
     /**
-     * The state machine's part of a spec.
+     * Extracts the state machine's settings from a spec.
      *
-     * @param source the address that advertisements come from; null while there is none, which is a fault, so nothing is sent
+     * @param source the source address of the advertisements, or null if there is none, in which case the instance is
+     *     in FAULT
      * @throws IllegalArgumentException if a value is out of range
      */
     static RouterSettings settings(InstanceSpec spec, @Nullable IpAddress source) {
@@ -165,7 +172,7 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
         return spec;
     }
 
-    /** The state machine; only for the sync group. */
+    /** Returns the state machine, so that the sync group can control it. */
     VirtualRouter router() {
         return router;
     }
@@ -181,7 +188,7 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
 
     // ---- Events
 
-    /** Checks the link first, so that an instance that can't serve starts in FAULT. */
+    /** Starts the instance. It checks the interface first, so that it starts in FAULT if that is unusable. */
     void start() {
         runEvent(() -> {
             refreshLink();
@@ -201,16 +208,19 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
         publisher.prepare();
     }
 
-    /** Releases what the next spec does not have. Call it before {@link #reconfigure} of any instance, which may take these addresses. */
+    /**
+     * Releases the VIPs that the next spec no longer contains. Call this on all instances before you {@linkplain
+     * #reconfigure reconfigure} any, because a VIP may be moving to another instance.
+     */
     void releaseRemoved(InstanceSpec next) {
         runEvent(() -> addresses.releaseRemoved(now, next));
     }
 
-    /** Applies a new spec for the same virtual router, after {@link #releaseRemoved}. Unchanged parts are not touched. */
+    /** Applies a new spec for the same virtual router, after {@link #releaseRemoved}. */
     void reconfigure(InstanceSpec changed) {
         runEvent(() -> {
             if (changed.priority() != spec.priority() && trackers != null) {
-                // It was computed from the old priority. The trackers will report again.
+                // The effective priority was based on the old one. The trackers will report a new result.
                 trackers = new EffectivePriority(changed.priority(), trackers.faults(), trackers.inDoubt());
             }
             List<VipAddress> before = addresses.all();
@@ -243,13 +253,13 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
         });
     }
 
-    // ---- Its sync group
+    // ---- Sync group
 
     void joined(RunningGroup joined) {
         group = joined;
     }
 
-    /** Leaves its group, if it has one. */
+    /** Leaves the sync group, if there is one. */
     void leaveGroup() {
         if (group != null) {
             group = null;
@@ -257,17 +267,17 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
         }
     }
 
-    /** The instances that hand over with this one: its sync group, or it alone. */
+    /** Returns the members of this instance's sync group, or only this instance if it has none. */
     List<Instance> groupMembers() {
         return group == null ? List.of(this) : group.members();
     }
 
-    /** Starts a turn in which the group drives the state machine. */
+    /** Begins an event in which the sync group controls the state machine. */
     void beginGroupEvent(long at) {
         now = at;
     }
 
-    /** Ends the group's turn. */
+    /** Ends the event that {@link #beginGroupEvent} has begun. */
     void endGroupEvent() {
         reportAndUpdate();
     }
@@ -277,7 +287,8 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
     }
 
     /**
-     * Prepares its removal. The group must not treat this as a lost MASTER, so the remaining members form a new group.
+     * Disbands the sync group before this instance is removed, so that the other members do not fail over. They form a
+     * new group afterward.
      */
     void disbandGroup() {
         if (group != null) {
@@ -293,9 +304,9 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
     }
 
     /**
-     * Hands over if it is MASTER. Call it for all instances of {@link #groupMembers} in the same turn.
+     * Hands over if this instance is MASTER. Call this for all {@link #groupMembers} in the same task.
      *
-     * @return completes on the loop when it is over
+     * @return a future that completes on the event loop when the handover has ended
      */
     CompletableFuture<HandoverResult> handOver() {
         if (!isInMasterState()) {
@@ -321,7 +332,7 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
         return result;
     }
 
-    /** Stops at once: resigns, releases the addresses and cancels the timers. */
+    /** Stops immediately: resigns, releases the VIPs and cancels the timers. */
     void stop() {
         runEvent(() -> router.stop(now));
         claims.close();
@@ -365,7 +376,7 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
         }
         runEvent(() -> {
             if (isInMasterState()) {
-                // Also during a handover, because the address owner may return at that moment.
+                // Do this during a handover too, because the address owner may return at that moment.
                 dispatcher.openOwnerSocket();
             }
             if (handovers.isRunning()) {
@@ -389,7 +400,10 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
         return adapter.mustNotBlock(sourceHigh, sourceLow);
     }
 
-    /** Runs work as one turn (one event) of this instance: first the due timer of the state machine, then the work, then the reports. */
+    /**
+     * Handles one event: it expires the state machine's timer if that is due, runs the work, and then calls {@link
+     * #settle}.
+     */
     @Override
     public void runEvent(Runnable work) {
         now = EngineLoop.now();
@@ -408,7 +422,7 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
         error("unexpected error: " + e);
     }
 
-    /** Ends a turn: updates the deadlines, reports what happened and notifies the group. */
+    /** Finishes an event by reporting any transition, rescheduling the timers and updating the sync group. */
     private void settle() {
         reportAndUpdate();
         RunningGroup syncGroup = group;
@@ -453,7 +467,9 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
         return faults;
     }
 
-    /** Why it is in FAULT: its own faults, or those of the members of its group that have some. */
+    /**
+     * Returns this instance's faults or, if it is only in FAULT because of its sync group, those of the other members.
+     */
     private List<String> faultsToReport() {
         return faulty || router.state() != VrrpState.FAULT
                 ? faults()
@@ -480,7 +496,7 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
         reportedFaults = text;
     }
 
-    // ---- What the state machine asks for
+    // ---- Actions of the state machine
 
     private void execute(VrrpAction action) {
         switch (action) {
@@ -500,15 +516,15 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
             case VrrpAction.Announce _ -> announcer.reannounce(now);
             case VrrpAction.StateChanged changed -> {
                 if (changed.to() == VrrpState.MASTER) {
-                    // It may still hold the addresses from before a handover, but another host has announced them
-                    // since.
+                    // The VIPs may still be here from before a handover, but another host has announced them since, so
+                    // the announcements must start from the beginning.
                     announcer.cancel();
                 }
                 boolean returns = changed.to() == VrrpState.BACKUP && changed.from() != VrrpState.MASTER;
                 if (returns && spec.transport() instanceof Transport.Unicast) {
                     announcer.announceSource(router.settings().source());
                 }
-                // Sending from the virtual MAC would make the switch learn the wrong port.
+                // A test packet from the virtual MAC would make the switch learn the wrong port.
                 retrySendingAtNanos = changed.reason() == TransitionReason.NOT_HEARD
                                 && spec.virtualMac().isEmpty()
                         ? now + RETRY_SENDING_NANOS
@@ -535,7 +551,7 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
         }
     }
 
-    /** The instance may take the role again once its advertisements leave this host. */
+    /** Tests whether advertisements can be sent again, and if so, allows the instance to preempt. */
     private void retrySending() {
         retrySendingAtNanos = Long.MAX_VALUE;
         if (router.state() != VrrpState.BACKUP || !router.isPreemptionSuspended()) {
@@ -550,12 +566,12 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
 
     private void repairAddresses() {
         if (router.holdsAddresses() && !isInMasterState()) {
-            // During a handover, existing addresses stay for a moment, but none is put back.
+            // After a handover the VIPs linger briefly, but one that disappears is not restored.
             addresses.suspendRepairs();
             return;
         }
         if (!router.holdsAddresses()) {
-            // Somebody else may have set it up: it must not send while another host has the role.
+            // Another program may have brought the virtual MAC up. It must be down while another host is MASTER.
             link.bringDown();
         }
         if (addresses.repair(now, isInMasterState())) {
@@ -564,7 +580,7 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
     }
 
     private void renewAddresses() {
-        // The kernel adds an address that is gone, so this must never come after a release.
+        // A renewal adds the address if it is missing, so it must never follow a release.
         if (router.holdsAddresses()) {
             addresses.renew(now);
         }
@@ -572,10 +588,10 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
 
     private void probe() {
         if (router.holdsAddresses() && !isMaster()) {
-            // During a handover, a second holder is no conflict.
+            // During a handover, both hosts are expected to have the VIPs, so postpone the probe.
             conflicts.start(now);
         } else if (isMaster() && conflicts.probe(now, spec, addresses.all())) {
-            // Some neighbors still have the other host's MAC in their cache.
+            // A conflict has ended, but some neighbors still have the other host's MAC address in their cache.
             announcer.start(now);
         }
     }
@@ -658,7 +674,10 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
                 entered);
     }
 
-    /** The time spans a failover between two other routers. */
+    /**
+     * Returns the rival that this MASTER has heard recently, if any. The retention time is long enough to bridge a
+     * failover between two other routers.
+     */
     private Optional<IpAddress> rival() {
         Duration least = lastAdvertisement.priority() == 0 ? RESIGNED_RIVAL_RETENTION : MIN_RIVAL_RETENTION;
         long span = Math.max(
@@ -670,11 +689,12 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
         return heardAsMaster ? lastAdvertisement.senderSince(EngineLoop.now() - span) : Optional.empty();
     }
 
-    // ---- Its deadlines
+    // ---- The state machine's timer
 
     /**
-     * Runs the state machine first in each turn. After a stall another router may be MASTER, so nothing may be
-     * announced, renewed or put back before this check. Waiting advertisements are read before any router counts as silent.
+     * Expires the state machine's timer if it is due. This must come first in every event, because after a stall
+     * another router may be MASTER, and this host must then not announce, renew or restore its VIPs. Queued
+     * advertisements are read beforehand, so that a stall is not mistaken for a silent MASTER.
      */
     private void expireStateMachineTimer() {
         long at = now;
@@ -682,7 +702,7 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
         if (lateNanos < 0) {
             return;
         }
-        // A MASTER that is on time does not read first: that would cost a system call for each advertisement.
+        // A MASTER that is on time cannot have been replaced, so it advertises without reading first.
         if (!isMaster() || lateNanos > LATE_NANOS) {
             drain();
         }

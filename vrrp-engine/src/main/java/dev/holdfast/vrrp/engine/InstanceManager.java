@@ -55,7 +55,7 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** All instances of this host and the sockets they share. Use it only on the event loop. */
+/** Manages this host's instances and the sockets that they share. Use it only on the event loop. */
 final class InstanceManager {
     private static final Logger LOG = LoggerFactory.getLogger(InstanceManager.class);
 
@@ -93,7 +93,7 @@ final class InstanceManager {
         this.loop = loop;
         this.arena = arena;
         Libc libc = new Libc(arena);
-        // First, because it needs CAP_NET_RAW, which is missing most often.
+        // Open this socket first, because it needs CAP_NET_RAW, which is the capability most likely to be missing.
         this.arp = new NeighborSendSocket(libc, arena);
         this.netlink = new NetlinkClient(libc, arena);
         this.renewalNetlink = new NetlinkClient(new Libc(renewalsArena), renewalsArena);
@@ -108,7 +108,7 @@ final class InstanceManager {
             public int add(AddressRequest address) {
                 int result = netlink.addAddress(address);
                 if (Errno.EEXIST.is(result)) {
-                    // A renewal may have put it back without an event. Only a new dump shows who owns it.
+                    // A renewal may have restored the address without an event. Only a new dump shows who added it.
                     netlink.addresses(entry -> network.accept(new NetlinkMessage.NewAddress(entry)));
                 }
                 return result;
@@ -150,16 +150,16 @@ final class InstanceManager {
     }
 
     /**
-     * Opens the shared sockets and checks the capabilities.
+     * Opens the shared sockets, and checks the process's capabilities.
      *
-     * @throws EngineException with the reason, if this process can't do the work
+     * @throws EngineException if a capability is missing or a socket cannot be opened
      */
     @SuppressWarnings("MustBeClosedChecker") // The manager closes the arena when it stops.
     static InstanceManager open(EngineLoop loop, EngineListener listener) {
         Arena arena = Arena.ofConfined();
         try {
             InstanceManager manager = new InstanceManager(loop, new SafeListener(listener), arena);
-            // The AOT cache is also trained in a docker build, which lacks that permission. No instance starts there.
+            // The AOT cache may be trained in "docker build", which lacks CAP_NET_ADMIN. No instance starts there.
             if (!Boolean.getBoolean("holdfast.training")) {
                 manager.requireNetAdmin();
             }
@@ -171,8 +171,8 @@ final class InstanceManager {
     }
 
     /**
-     * Tests the permission with an impossible change: the kernel returns a different error if the permission is
-     * missing.
+     * Checks for CAP_NET_ADMIN by removing an address from a nonexistent interface. This always fails, but only with
+     * EPERM if the capability is missing.
      */
     private void requireNetAdmin() {
         IpAddress documentation = IpAddress.parse("192.0.2.1");
@@ -195,7 +195,7 @@ final class InstanceManager {
         }
     }
 
-    /** Reads all links and addresses. Keeps the old data if that fails. */
+    /** Reads all links and addresses from the kernel. If that fails, the cached data is kept. */
     private void readLinksAndAddresses() {
         List<NetlinkMessage> seen = new ArrayList<>();
         int links = netlink.links(link -> seen.add(new NetlinkMessage.NewLink(link)));
@@ -239,13 +239,13 @@ final class InstanceManager {
     }
 
     /**
-     * Removes addresses left by a killed run with a different configuration. Nothing else would remove them, and
-     * another host may hold them.
+     * Removes the VIPs that a killed agent with a different configuration has left behind. Nothing else would remove
+     * them, and another host may be using them.
      */
     private void removeLeftoverAddresses() {
         for (HostAddress entry : network.addresses().reversed()) {
             Link link = network.link(entry.ifindex());
-            // The others expire by themselves, unless another agent on this host renews them.
+            // Addresses with a lifetime expire by themselves, unless they belong to another agent on this host.
             if (entry.isManaged()
                     && entry.isPermanent()
                     && link != null
@@ -281,7 +281,7 @@ final class InstanceManager {
             removeLeftoverAddresses();
         }
 
-        // Stop removed instances first, so that the others can use what they held.
+        // Stop the removed instances first, so that the others can take over their VIPs and interface names.
         for (Instance instance : List.copyOf(instances.values())) {
             InstanceSpec changed = wanted.get(instance.spec().id());
             if (changed == null || !isSameRouter(changed, instance.spec())) {
@@ -314,16 +314,18 @@ final class InstanceManager {
         groups.form(all.groups(), instances);
         fresh.stream()
                 .filter(instance -> tracked.contains(instance.spec().name()))
-                // The owner has the addresses in any case, so it must say so at once.
+                // The address owner has its addresses in any case, so it must become MASTER immediately.
                 .filter(instance -> instance.spec().priority() != RouterSettings.OWNER_PRIORITY)
                 .forEach(instance ->
                         instance.track(new EffectivePriority(instance.spec().priority(), List.of(), true)));
         boolean begun = startupDelay.set(all.startupDelay(), EngineLoop.now());
-        // Until then the instances only listen.
+        // During the startup delay, the instances only listen.
         fresh.forEach(begun ? Instance::start : Instance::hostChanged);
     }
 
-    /** Whether both specs describe the same virtual router, which then continues with the new values. */
+    /**
+     * Returns whether both specs describe the same virtual router, which can then be reconfigured without a restart.
+     */
     private static boolean isSameRouter(InstanceSpec one, InstanceSpec other) {
         return one.id().equals(other.id())
                 && one.virtualMac().equals(other.virtualMac())
@@ -331,8 +333,9 @@ final class InstanceManager {
     }
 
     /**
-     * With completely different addresses or peers, neighbors see a different virtual router; see {@link
-     * RejectReason#FOREIGN_ROUTER}. One of them may already hold the new addresses, so the instance listens first.
+     * Returns whether the specs have a VIP or a unicast peer in common. If not, other hosts see a different virtual
+     * router (see {@link RejectReason#FOREIGN_ROUTER}). One of them may already be its MASTER, so the instance must
+     * restart and listen first.
      */
     private static boolean shareAddressOrPeer(InstanceSpec one, InstanceSpec other) {
         if (one.transport() instanceof Transport.Unicast before && other.transport() instanceof Transport.Unicast) {
@@ -444,7 +447,7 @@ final class InstanceManager {
         return both;
     }
 
-    /** Resigns, releases and closes everything. */
+    /** Stops all instances immediately, and closes the shared sockets. */
     void stop() {
         if (stopped) {
             return;

@@ -12,7 +12,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-/** Finds all errors in a configuration before any of it is applied. */
+/** Validates a configuration completely before any of it is applied. */
 final class SpecCheck {
     private SpecCheck() {}
 

@@ -5,7 +5,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 
-/** The time after the start in which all instances only listen. Use it only on the event loop. */
+/** The period after startup in which all instances only listen for advertisements. Use it only on the event loop. */
 final class StartupDelay {
     private final Timers.Timer timer;
     private final Runnable onEnd;
@@ -21,9 +21,9 @@ final class StartupDelay {
     }
 
     /**
-     * Sets the delay, counted from the first call. A reload can change it until it ends.
+     * Sets the delay, which is measured from the first call. A reload can change it as long as it has not ended.
      *
-     * @return whether it is over
+     * @return whether the delay has ended
      */
     boolean set(Duration delay, long now) {
         boolean waiting = started && !over;
@@ -42,7 +42,7 @@ final class StartupDelay {
         return over;
     }
 
-    /** The end of the delay; empty if it is not running. */
+    /** Returns when the delay ends, or empty if it is not running. */
     Optional<Instant> endsAt(long now) {
         return started && !over ? Optional.of(Instant.now().plusNanos(beginAtNanos - now)) : Optional.empty();
     }

@@ -19,7 +19,7 @@ import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The sync groups of this host, kept across reloads. Use it only on the event loop. */
+/** Manages this host's sync groups across reloads. Use it only on the event loop. */
 final class SyncGroupManager {
     private final SafeListener listener;
     private final Map<String, RunningGroup> running = new LinkedHashMap<>();
@@ -72,11 +72,9 @@ final class SyncGroupManager {
         return running.values().stream().map(RunningGroup::status).toList();
     }
 
-    /**
-     * A sync group of running instances: after each event of one member, the others follow. Use it only on the event loop.
-     */
+    /** A sync group of running instances. After each event of one member, it updates the others. */
     static final class RunningGroup {
-        /** Member order, instance names and interface names may differ between hosts. */
+        /** Sorts by virtual router ID first, because the configured order and the names may differ between hosts. */
         private static final Comparator<Instance> SAME_ON_ALL_HOSTS = Comparator.comparing(
                 (Instance member) -> member.spec().id(),
                 Comparator.comparingInt(RouterId::virtualRouterId)
@@ -91,9 +89,10 @@ final class SyncGroupManager {
         private boolean disbanded;
 
         /**
-         * Groups the instances, which then change state together.
+         * Groups the instances, which then change their state together.
          *
-         * @param before the previous group of this name, or null; its state is kept, so that a reload is no transition
+         * @param before the previous group of this name, or null. Its state is carried over, so that a reload does not
+         *     count as a transition
          */
         RunningGroup(SafeListener listener, String name, List<Instance> members, @Nullable RunningGroup before) {
             this.listener = listener;
@@ -119,12 +118,12 @@ final class SyncGroupManager {
             return !disbanded && members.equals(others);
         }
 
-        /** Disbands the group for good, so that a member can stop without affecting the others. They then form a new group. */
+        /** Disbands the group permanently, so that a member can stop without affecting the others. */
         void disband() {
             disbanded = true;
         }
 
-        /** Synchronizes the members after an event of one. Allocates nothing unless the group's state changes. */
+        /** Brings the members into a consistent state after an event of one of them. */
         void settle(long now) {
             if (disbanded) {
                 return;
@@ -138,12 +137,14 @@ final class SyncGroupManager {
             reportState(sync.state());
         }
 
-        /** Reads the waiting advertisements of all members before any router counts as silent. */
+        /**
+         * Reads the queued advertisements of all members, so that none of them mistakes a stall for a silent MASTER.
+         */
         void drain() {
             members.forEach(Instance::drainSocket);
         }
 
-        /** Ends the group. */
+        /** Disbands the group, and reports that it has stopped. */
         void ended() {
             disband();
             reportState(VrrpState.INIT);

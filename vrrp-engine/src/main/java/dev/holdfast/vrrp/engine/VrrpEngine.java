@@ -26,8 +26,9 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the virtual routers of this host on one event loop. Thread-safe. Methods that return a future do not block; their work runs on the loop. A
- * future fails with an {@link EngineException} or an {@link IllegalArgumentException} with a message for the operator.
+ * Runs this host's virtual routers on one event loop. This class is thread-safe. Methods that return a future do not
+ * block, because their work runs on the loop. Such a future can fail with an {@link EngineException} or an {@link
+ * IllegalArgumentException}, whose message is meant for the operator.
  */
 public class VrrpEngine implements AutoCloseable {
 
@@ -47,7 +48,7 @@ public class VrrpEngine implements AutoCloseable {
         this(listener, work -> new Thread(work, "vrrp"));
     }
 
-    /** Lets the caller create the loop's thread, because sockets belong to that thread's network namespace. */
+    /** Lets a test create the loop's thread, because sockets belong to the network namespace of that thread. */
     VrrpEngine(EngineListener listener, ThreadFactory threads) {
         this.loop = new EngineLoop(threads);
         try {
@@ -61,37 +62,33 @@ public class VrrpEngine implements AutoCloseable {
     }
 
     /**
-     * Applies a configuration: the first call starts the instances, a later one is a reload. Unchanged instances are
-     * not interrupted; changed ones keep their state and the addresses that stay; removed ones resign and release.
-     * Another interface, family or virtual router id makes it another virtual router: the old one is removed and the
-     * new one starts. Another name does not.
+     * Applies a configuration. The first call starts the instances, and later calls reload them. Unchanged instances
+     * are not interrupted, changed ones keep their state, and removed ones resign and release their VIPs. An instance
+     * is identified by its interface, address family and virtual router ID, so it can be renamed without a restart.
      *
      * @param spec all instances and sync groups of this host
-     * @param tracked names of the instances that have trackers. A new one, unless it is the owner, does not preempt until {@link #track} allows it
-     * @return completes when it is done; fails with {@link IllegalArgumentException}, and nothing changed, for a bad
-     *     spec
+     * @param tracked the names of the instances that have trackers. Unless it is the address owner, such an instance
+     *     does not preempt until the first call to {@link #track}
+     * @return a future that fails with {@link IllegalArgumentException} if the spec is invalid, in which case nothing
+     *     has changed
      */
     public CompletableFuture<Void> apply(EngineSpec spec, Set<String> tracked) {
         return run(() -> manager.apply(spec, tracked));
     }
 
     /**
-     * Sets the result of an instance's trackers: its effective priority, and faults that force it into FAULT. Applies
-     * until the next call. An unknown instance is ignored, because a reload may have removed it meanwhile.
-     *
-     * @param instance the instance's name
-     * @param outcome the trackers' result
+     * Sets the result of an instance's trackers, which determines its effective priority and can put it into FAULT. An
+     * unknown instance is ignored, because a reload may have just removed it.
      */
     public CompletableFuture<Void> track(String instance, EffectivePriority outcome) {
         return run(() -> manager.track(instance, outcome));
     }
 
     /**
-     * Turns real-time scheduling (SCHED_RR, lowest priority) on or off for the event loop and the garbage collector. With
-     * it, advertisements and failovers don't wait for a CPU on a busy host. It is off at first.
+     * Turns real-time scheduling on or off for the event loop and the garbage collector, so that advertisements do not
+     * wait for a CPU on a busy host. It is initially off.
      *
-     * @return completes, not on the loop, with why the kernel refused, as text; empty if it did not. The engine runs in
-     *     either case
+     * @return an error message if the change was not permitted, in which case the engine runs with normal scheduling
      */
     public CompletableFuture<Optional<String>> realTime(boolean wanted) {
         return loop.call(() -> manager.realTime(wanted))
@@ -99,38 +96,39 @@ public class VrrpEngine implements AutoCloseable {
     }
 
     /**
-     * Limits the announcements of all instances, so that many failovers don't flood the segment. Excess frames are delayed. The default is
-     * {@link AnnounceRateLimiter#DEFAULT_PER_SECOND}.
+     * Limits the rate of announcements across all instances, so that many simultaneous failovers do not flood the
+     * network. Excess frames are delayed. The default is {@link AnnounceRateLimiter#DEFAULT_PER_SECOND}.
      *
-     * @param framesPerSecond {@link AnnounceRateLimiter#MIN_PER_SECOND}..{@link AnnounceRateLimiter#MAX_PER_SECOND}; a gratuitous ARP is two
+     * @param framesPerSecond from {@link AnnounceRateLimiter#MIN_PER_SECOND} to {@link
+     *     AnnounceRateLimiter#MAX_PER_SECOND}. A gratuitous ARP consists of two frames
      */
     public CompletableFuture<Void> limitAnnouncements(int framesPerSecond) {
         return run(() -> manager.limitAnnouncements(framesPerSecond));
     }
 
-    /** Every instance as it is now, in the order of the configuration. */
+    /** Returns the current status of every instance, in the order of the configuration. */
     public CompletableFuture<List<InstanceStatus>> status() {
         return loop.call(manager::status);
     }
 
-    /** The status of the engine as a whole. */
+    /** Returns the status of the sync groups and the startup delay. */
     public CompletableFuture<EngineStatus> engineStatus() {
         return loop.call(manager::engineStatus);
     }
 
-    /** Refused datagrams that belong to no instance (unknown virtual router id, broken header), by interface. */
+    /** Returns, for each interface, the counts of rejected packets that could not be attributed to an instance. */
     public CompletableFuture<Map<String, Map<RejectReason, Long>>> rejectedByInterface() {
         return loop.call(manager::rejectedByInterface);
     }
 
     /**
-     * Lets another host take over, without a moment in which nobody answers for the addresses: the MASTER resigns and
-     * holds them until its successor has announced them. Afterwards it obeys any MASTER until that one is gone or
-     * resigns, or until the next {@link #apply}. If nobody follows, it stays MASTER.
+     * Hands VIPs over to another host without interrupting them: the MASTER resigns, and keeps the VIPs until its
+     * successor has announced them. It then does not preempt until the new MASTER fails or resigns, or until {@link
+     * #resumePreemption} or {@link #apply} is called. If no other host takes over, it remains MASTER.
      *
-     * @param instance the name of an instance, which hands over with its sync group; empty: every MASTER
-     * @return completes when it is over, which takes two to three times the longest Skew_Time at most; fails with
-     *     {@link IllegalArgumentException} for an unknown instance
+     * @param instance the instance to hand over along with its sync group, or empty for all that are MASTER
+     * @return the results, after at most about three times the longest Skew_Time. The future fails with {@link
+     *     IllegalArgumentException} if the instance is unknown
      */
     public CompletableFuture<List<HandoverResult>> handOver(Optional<String> instance) {
         return handovers(() -> manager.handOver(instance));
@@ -142,9 +140,9 @@ public class VrrpEngine implements AutoCloseable {
     }
 
     /**
-     * Lets each MASTER hand over, then calls {@link #stop}.
+     * Hands over all VIPs, and then calls {@link #stop}.
      *
-     * @param limit the timeout for all handovers; the engine then stops anyway
+     * @param limit how long to wait for the handovers before stopping anyway
      */
     public CompletableFuture<Void> leave(Duration limit) {
         return handovers(manager::leave)
@@ -159,7 +157,9 @@ public class VrrpEngine implements AutoCloseable {
         return loop.call(command).thenCompose(results -> results);
     }
 
-    /** At once: every MASTER resigns with priority 0, all addresses are released, all sockets closed. Later calls do nothing. */
+    /**
+     * Stops immediately: every MASTER resigns, all VIPs are released, and all sockets are closed. This is idempotent.
+     */
     public synchronized CompletableFuture<Void> stop() {
         if (stopping == null) {
             CompletableFuture<Void> released = run(manager::stop);
@@ -183,7 +183,7 @@ public class VrrpEngine implements AutoCloseable {
         }
     }
 
-    /** Runs work on the loop, which stalls until the work returns. */
+    /** Runs a task on the event loop. */
     CompletableFuture<Void> run(Runnable work) {
         return loop.call(() -> {
             work.run();

@@ -1,5 +1,6 @@
 /**
- * Runs virtual routers on a Linux host: one event loop owns them all.
+ * Runs virtual routers on a Linux host, all on one event loop. The entry point is {@link
+ * dev.holdfast.vrrp.engine.VrrpEngine}.
  */
 @NullMarked
 package dev.holdfast.vrrp.engine;

@@ -16,7 +16,10 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Addresses with options, as the kernel then shows them. Hosts 11 and 12 have an eth1 besides, each on a cable to host 13. */
+/**
+ * Addresses with options, as the kernel then shows them. Hosts 11 and 12 have an eth1 besides, each on a cable to host
+ * 13.
+ */
 @Timeout(120)
 class AddressOptionsTest extends TwoEngines {
     private static final String VIP = "10.78.0.100";
@@ -117,7 +120,7 @@ class AddressOptionsTest extends TwoEngines {
         Engines.apply(one, List.of(spec().v3(TENTH).addresses(VIP + "/24").build()))
                 .join();
         awaitState(one, VrrpState.MASTER);
-        // On a machine that does not let it be renewed in time it may be gone for a moment, and MASTER entered anew.
+        // On a machine that does not let it be renewed in time it may be gone for a moment, and MASTER entered again.
         await().until(() -> net.hasAddress(11, VIP));
         Map<VrrpState, Long> before = status(one).transitions();
         Engines.apply(one, List.of(spec().v3(TENTH).addresses().and(onEth1()).build()))

@@ -497,7 +497,10 @@ class EngineOnHostsTest extends TwoEngines {
         return status(engine).rejected().getOrDefault(RejectReason.VERSION, 0L);
     }
 
-    /** The kernel drops what seems to come from this host itself; a socket of its own hears it once somebody claims the address. */
+    /**
+     * The kernel drops what seems to come from this host itself; a socket of its own hears it once somebody claims the
+     * address.
+     */
     @Test
     void blocksFloodFromVirtualAddress() throws Exception {
         electFirst();

@@ -213,7 +213,7 @@ class KeepalivedInteropTest {
         awaitOurs(VrrpState.MASTER);
         startKeepalived(dialect, 100);
         await().until(() -> log().contains("Entering BACKUP STATE"));
-        // A keepalived that refused our advertisements would have taken the role by then.
+        // A keepalived that rejected our advertisements would have taken the role by then.
         await().pollDelay(dialect.masterDown()).until(() -> true);
         assertThat(holds(dialect, 12)).isFalse();
         assertThat(log()).doesNotContain("MASTER STATE");

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What a host has by itself, beside the virtual addresses: it is never harmed, and an owner gets its own back. */
+/** What a host has by itself, beside the VIPs: it is never harmed, and an owner gets its own back. */
 @Timeout(120)
 class OwnAddressesOnHostsTest extends TwoEngines {
     private static final String OWN = "10.77.0.11";
@@ -268,7 +268,7 @@ class OwnAddressesOnHostsTest extends TwoEngines {
         assertThat(first.troubles).isEmpty();
     }
 
-    // ---- Others with the same virtual router id
+    // ---- Others with the same virtual router ID
 
     @Test
     void ignoresForeignRouterWithSameId() {

@@ -19,7 +19,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** A spec whose values tests change one by one: VRID 51, priority 100, version 2, one second, 10.77.0.100/24 on eth0. */
+/**
+ * A spec whose values tests change one by one: VRID 51, priority 100, version 2, one second, 10.77.0.100/24 on eth0.
+ */
 public final class SpecBuilder {
     Optional<HmacSettings> hmac = Optional.empty();
     String name = "VI_1";
@@ -181,7 +183,7 @@ public final class SpecBuilder {
         return this;
     }
 
-    /** One more with the same virtual router id. */
+    /** One more with the same virtual router ID. */
     SpecBuilder number(int value) {
         number = value;
         return this;

@@ -155,7 +155,7 @@ class SyncGroupOnHostsTest extends TwoEngines {
     @Test
     void handsOverMemberWithoutSuccessorWithItsGroup() {
         electFirst();
-        // Its successor can't speak there; where nobody is heard, the address goes in the end all the same.
+        // Its successor cannot speak there; where nobody is heard, the address goes in the end all the same.
         net.cutSecond(12, true);
         assertThat(one.handOver(Optional.of("outer")).join())
                 .extracting(HandoverResult::outcome)

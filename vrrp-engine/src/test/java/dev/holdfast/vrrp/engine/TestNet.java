@@ -18,8 +18,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Hosts in network namespaces, on a bridge in one of its own. Host N has eth0 with 10.77.0.N/24 and MAC 02:00:0a:4d:00:N.
- * Removes everything again, and what a test run left behind that was killed.
+ * Hosts in network namespaces, on a bridge in one of its own. Host N has eth0 with 10.77.0.N/24 and MAC
+ * 02:00:0a:4d:00:N. Removes everything again, and what a test run left behind that was killed.
  */
 final class TestNet implements AutoCloseable {
     private static final String PREFIX = "hfe";
@@ -29,7 +29,7 @@ final class TestNet implements AutoCloseable {
     private final List<String> namespaces = new ArrayList<>();
     private final List<Process> processes = new ArrayList<>();
 
-    /** Skips the test where namespaces can't be made. */
+    /** Skips the test where namespaces cannot be made. */
     static void assumePossible() {
         assumeTrue("root".equals(System.getProperty("user.name")), "needs root for network namespaces");
         assumeTrue(Files.isExecutable(Path.of("/usr/sbin/ip")) || Files.isExecutable(Path.of("/sbin/ip")), "needs ip");
@@ -160,8 +160,8 @@ final class TestNet implements AutoCloseable {
     }
 
     /**
-     * An engine on a host, scheduled in real time as agents have it, where that is permitted: a machine that is busy with other
-     * things keeps none from being heard in time.
+     * An engine on a host, scheduled in real time as agents have it, where that is permitted: a machine that is busy
+     * with other things keeps none from being heard in time.
      */
     VrrpEngine engine(int host, EngineListener listener) {
         VrrpEngine engine = new VrrpEngine(listener, threads(host));

@@ -18,7 +18,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** The virtual MAC beside a keepalived with {@code use_vmac}. Ours is host 11, keepalived's host 12, host 13 a neighbor. */
+/**
+ * The virtual MAC beside a keepalived with {@code use_vmac}. Ours is host 11, keepalived's host 12, host 13 a neighbor.
+ */
 @Timeout(180)
 class VirtualMacInteropTest extends TwoEngines {
 
@@ -78,7 +80,7 @@ class VirtualMacInteropTest extends TwoEngines {
     void prepare(TestNet hosts) {
 
         hosts.enableIpv6(11, 12, 13);
-        // keepalived leaves this to the operator; without it, its host asks with the virtual address and its own MAC.
+        // keepalived leaves this to the operator; without it, its host asks with the VIP and its own MAC.
         hosts.on(12, "sysctl -qw net.ipv4.conf.eth0.arp_announce=2");
     }
 

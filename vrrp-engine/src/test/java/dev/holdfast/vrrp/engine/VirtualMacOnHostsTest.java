@@ -115,7 +115,7 @@ class VirtualMacOnHostsTest extends TwoEngines {
         awaitState(two, VrrpState.BACKUP);
         await().until(() -> net.whereIs(dialect.mac()) == 11);
         ping(13, dialect.vip());
-        // Hosts that ask their neighbors anew, with the virtual address as the sender of what they send.
+        // Hosts that ask their neighbors again, with the VIP as the sender of what they send.
         net.on(11, "ip neigh flush dev eth0");
         net.on(
                 11,

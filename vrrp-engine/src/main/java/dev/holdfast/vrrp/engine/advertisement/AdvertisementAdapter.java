@@ -19,7 +19,10 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Passes the advertisements that one instance accepts to its state machine, and reports the others. Use it only on the event loop. */
+/**
+ * Passes an instance's valid advertisements to its state machine, and counts and reports the rejected ones. Use it only
+ * on the event loop.
+ */
 public final class AdvertisementAdapter {
     private final AdvertisementServices services;
     private final VirtualRouter router;
@@ -35,7 +38,7 @@ public final class AdvertisementAdapter {
     private @Nullable ClockDifference clock;
     private long clockAtNanos;
 
-    /** @param errors receives a sentence when another router lists other addresses */
+    /** @param errors receives a message when another router advertises different VIPs */
     public AdvertisementAdapter(
             AdvertisementServices services,
             VirtualRouter router,
@@ -59,8 +62,9 @@ public final class AdvertisementAdapter {
     }
 
     /**
-     * Handles a datagram with this instance's virtual router id. Allocates nothing.
-     * @return why it was refused, or null
+     * Handles a packet with this instance's virtual router ID.
+     *
+     * @return why the packet was rejected, or null if it was not
      */
     public @Nullable RejectReason receive(long now, ReceivedDatagram from) {
         long high = from.sourceHigh();
@@ -71,7 +75,7 @@ public final class AdvertisementAdapter {
             return null;
         }
         if (rejection != null) {
-            // Strangers in the group are no concern of a unicast instance.
+            // A unicast instance ignores multicast packets from hosts that are not its peers.
             if (!filter.isUnexpectedMulticast(from) || filter.isPeer(spec.family(), high, low)) {
                 reject(now, rejection, high, low, from.hopLimit());
             }
@@ -101,39 +105,42 @@ public final class AdvertisementAdapter {
         };
     }
 
-    /** Whether the flood filter must let this sender pass: the last sender, a peer, or anybody if advertisements must be signed. */
+    /**
+     * Returns whether a sender is exempt from being blocked in a flood. That applies to the last accepted sender and to
+     * the unicast peers, and to every sender if advertisements must be signed.
+     */
     public boolean mustNotBlock(long high, long low) {
         return spec.hmac().filter(hmac -> hmac.mode() == HmacMode.ENFORCE).isPresent()
                 || last.isFrom(high, low)
                 || filter.isPeer(spec.family(), high, low);
     }
 
-    /** The last accepted advertisement. */
+    /** Returns the last accepted advertisement. */
     public LastAdvertisement last() {
         return last;
     }
 
-    /** How many datagrams were refused, by reason. */
+    /** Returns the number of rejected packets, by reason. */
     public Map<RejectReason, Long> rejections() {
         return rejections.counts();
     }
 
-    /** The senders that were refused within Master_Down_Interval. A host that is silent for longer counts as gone. */
+    /** Returns the senders whose packets were rejected within the last Master_Down_Interval. */
     public List<RejectedSender> rejectedSenders(long now) {
         return rejectedSenders.within(router.masterDownNanos(), now, spec.family());
     }
 
-    /** The clock difference in a signed advertisement within Master_Down_Interval. */
+    /** Returns the clock difference that caused a rejection within the last Master_Down_Interval, if any. */
     public Optional<ClockDifference> clockDifference(long now) {
         return Optional.ofNullable(now - clockAtNanos <= router.masterDownNanos() ? clock : null);
     }
 
-    /** Who last sent a valid signature. */
+    /** Returns the last sender of a valid signature. */
     public Optional<IpAddress> lastSigner() {
         return publisher.signer().lastSigner();
     }
 
-    /** Counts a refused datagram and reports it, with a rate limit. */
+    /** Counts a rejected packet, and reports it subject to a rate limit. */
     private void reject(long now, RejectReason rejection, long high, long low, int ttl) {
         if (rejection == RejectReason.HMAC_STALE) {
             recordClockDifference(now, high, low);

@@ -13,7 +13,10 @@ import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
-/** The optional HMAC of one instance's advertisements. It survives a reload, because sequences must grow. */
+/**
+ * Signs and verifies an instance's advertisements if HMAC authentication is configured. It is kept across reloads,
+ * because the sequence numbers must keep increasing.
+ */
 public final class AdvertisementAuthenticator {
     private @Nullable HmacAuthentication hmac;
     private final IpFamily family;
@@ -44,18 +47,18 @@ public final class AdvertisementAuthenticator {
         }
     }
 
-    /** The signer; null without an HMAC. */
+    /** Returns the HMAC implementation, or null if none is configured. */
     @Nullable
     HmacAuthentication hmac() {
         return hmac;
     }
 
-    /** Whether an HMAC trailer is allowed; without an HMAC it counts as a wrong length. */
+    /** Returns whether an HMAC trailer is allowed. If not, a signed packet is rejected for its length. */
     boolean acceptsTrailers() {
         return hmac != null;
     }
 
-    /** Verifies the message that the reader has just read; null if it is valid. */
+    /** Verifies the reader's current message, and returns why it must be rejected, or null if it is valid. */
     @Nullable
     RejectReason verify(AdvertisementReader advertisement, long sourceHigh, long sourceLow) {
         RejectReason rejection = hmac == null
@@ -69,32 +72,32 @@ public final class AdvertisementAuthenticator {
         return rejection;
     }
 
-    /** Who last sent a valid signature, since the keys changed. */
+    /** Returns the last sender of a valid signature since the keys were changed. */
     Optional<IpAddress> lastSigner() {
         return hasSigner ? Optional.of(new IpAddress(family, signerHigh, signerLow)) : Optional.empty();
     }
 
-    /** Whether the message just verified is an advertisement, not a challenge or an answer to another host. */
+    /** Returns whether the message just verified is an advertisement, not a challenge or an answer to another host. */
     public boolean isAdvertisement() {
         return hmac == null || hmac.messageKind() == HmacAuthentication.MessageKind.ADVERTISEMENT;
     }
 
-    /** Makes the next message a challenge; returns false if it can't. */
+    /** Turns the next message into a challenge, or returns false if signing is off. */
     public boolean challenge() {
         return hmac != null && hmac.challenge(nextChallenge++);
     }
 
-    /** Whether it has sent a challenge since its last advertisement. */
+    /** Returns whether a challenge was sent since the last advertisement. */
     public boolean hasChallengedSinceLastAdvertisement() {
         return hmac != null && hmac.hasChallengedSinceLastAdvertisement();
     }
 
-    /** Makes the next message the answer to the challenge just verified; returns false if it can't. */
+    /** Turns the next message into the response to the last challenge, or returns false if none should be sent. */
     public boolean respond() {
         return hmac != null && hmac.respond();
     }
 
-    /** After HMAC_STALE: how far the sender's clock is ahead of ours; negative: behind. */
+    /** Returns how far the sender's clock is ahead (or, if negative, behind) after an HMAC_STALE rejection. */
     public int secondsAhead() {
         return hmac == null ? 0 : hmac.secondsAhead();
     }

@@ -31,20 +31,21 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The raw socket that the instances of one family share on an interface. It passes each datagram to its instance. An
- * interface that is deleted and created again gets a new socket.
+ * Owns the raw socket that the instances of one address family share on an interface, and dispatches each packet to its
+ * instance. It reopens the socket if the interface is recreated, and makes the kernel drop packet floods.
  *
- * <p>A second socket is open while another host claims an address held here. The owner of an address sends advertisements from
- * that address, and the kernel drops packets with a local source before the first socket sees them.
+ * <p>While another host claims one of this host's VIPs, a second socket is open. That host may be the address owner and
+ * send its advertisements from the VIP, and the kernel drops packets with a local source address before they reach the
+ * first socket.
  */
 public final class AdvertisementDispatcher {
     /**
-     * The most datagrams read per turn, so that a flood can't delay the timers. Before its code is compiled, one
-     * signature check takes up to 0.4 ms.
+     * The maximum number of packets to read at a time, so that a flood cannot delay the timers. Before the JIT compiler
+     * has run, checking one signature takes up to 0.4 ms.
      */
     private static final int BATCH = 16;
 
-    /** The most datagrams read before a timeout counts: one for each virtual router id. */
+    /** The maximum number of queued packets to read before a timer expires, which is one per virtual router ID. */
     private static final int BACKLOG = 256;
 
     private static final int VRIDS = 256;
@@ -56,7 +57,7 @@ public final class AdvertisementDispatcher {
     private final String interfaceName;
     private final IpFamily family;
     private final @Nullable AdvertisementReceiver[] byVrid = new @Nullable AdvertisementReceiver[VRIDS];
-    /** Further instances with the same id and different peers. This is rare. */
+    /** Additional instances that use the ID of one in {@link #byVrid} with different unicast peers, which is rare. */
     private final List<AdvertisementReceiver> sharingVrid = new ArrayList<>();
 
     private final RejectCounter rejections = new RejectCounter();
@@ -79,7 +80,7 @@ public final class AdvertisementDispatcher {
     private DescriptorWatcher.@Nullable Watch ownerWatch;
     private @Nullable String fault;
 
-    /** Opens no socket; {@link #updateLink} does. */
+    /** Creates a dispatcher that has no socket until {@link #updateLink} is called. */
     public AdvertisementDispatcher(AdvertisementServices services, String interfaceName, IpFamily family) {
         this.services = services;
         this.interfaceName = interfaceName;
@@ -91,7 +92,7 @@ public final class AdvertisementDispatcher {
                 new FloodLimiter(services.timers(), this::blockLastRejectedSender, this::unblockSenders);
     }
 
-    /** Adds an instance, which then receives the datagrams with its virtual router id. */
+    /** Adds an instance, which then receives the datagrams with its virtual router ID. */
     public void attach(AdvertisementReceiver instance) {
         int vrid = instance.spec().virtualRouterId();
         if (byVrid[vrid] == null) {
@@ -120,7 +121,7 @@ public final class AdvertisementDispatcher {
         return --instances == 0;
     }
 
-    /** Opens, keeps or reopens the socket, as the link requires. */
+    /** Opens, closes or reopens the socket to match the current link, which is null if the interface does not exist. */
     void updateLink(@Nullable Link link) {
         claims.updateLink(link);
         RawSocket current = socket;
@@ -149,7 +150,10 @@ public final class AdvertisementDispatcher {
         }
     }
 
-    /** The groups to hear. A unicast instance hears the standard one, because a peer may be set up for multicast. */
+    /**
+     * Returns the multicast groups to join. A unicast instance joins the standard group, because a peer may still be
+     * configured for multicast.
+     */
     private Set<IpAddress> groups() {
         Set<IpAddress> groups = new LinkedHashSet<>();
         all().forEach(instance -> {
@@ -174,18 +178,18 @@ public final class AdvertisementDispatcher {
         groupsChanged = true;
     }
 
-    /** Why the socket can't be used, or null. */
+    /** Returns why the socket is unusable, or null if it works. */
     @Nullable
     String fault() {
         return fault;
     }
 
-    /** Whether {@link #updateLink} fully succeeded. */
+    /** Returns whether {@link #updateLink} fully succeeded. */
     boolean isComplete() {
         return fault == null && claims.isComplete();
     }
 
-    /** The socket, or null while there is none. */
+    /** Returns the socket, or null if it is not open. */
     public @Nullable RawSocket socket() {
         return socket;
     }
@@ -223,7 +227,7 @@ public final class AdvertisementDispatcher {
         }
     }
 
-    /** Reads the datagrams that are waiting, up to {@value #BACKLOG}. */
+    /** Reads and dispatches the queued packets, up to {@value #BACKLOG}. */
     public void drain() {
         read(/* fromOwnerSocket= */ false, BACKLOG);
     }
@@ -284,8 +288,9 @@ public final class AdvertisementDispatcher {
     }
 
     /**
-     * Blocks the last refused sender, which most likely causes the flood. Its address may be forged. So this is done only where a forger could become
-     * MASTER anyway: on this link, and without signed advertisements.
+     * Blocks the sender of the last rejected packet, which is most likely the source of the flood. Because source
+     * addresses can be forged, this only applies where an attacker could become MASTER anyway: on the local link, and
+     * without signed advertisements.
      */
     private void blockLastRejectedSender() {
         boolean known = all().anyMatch(instance -> instance.mustNotBlock(lastRejectedHigh, lastRejectedLow));
@@ -329,7 +334,7 @@ public final class AdvertisementDispatcher {
         return new IpAddress(family, from.sourceHigh(), from.sourceLow());
     }
 
-    /** Refused datagrams that belong to no instance. */
+    /** Returns the counts of rejected packets that could not be attributed to an instance. */
     public Map<RejectReason, Long> rejected() {
         return rejections.counts();
     }
@@ -354,14 +359,14 @@ public final class AdvertisementDispatcher {
 
     /** An instance, as the dispatcher sees it. */
     public interface AdvertisementReceiver extends ClaimReceiver {
-        /** Handles a datagram with its virtual router id; returns why it was refused, or null. Must not allocate. */
+        /** Handles a packet with this instance's virtual router ID, and returns why it was rejected, or null. */
         @Nullable
         RejectReason received(long now, ReceivedDatagram from);
 
-        /** Whether the datagram is for this instance, when several share a virtual router id. */
+        /** Returns whether the datagram is for this instance, when several share a virtual router ID. */
         boolean isAddressee(RawSocket datagram);
 
-        /** Whether the flood filter must let this sender pass. */
+        /** Returns whether the flood filter must let this sender pass. */
         boolean mustNotBlock(long sourceHigh, long sourceLow);
     }
 }

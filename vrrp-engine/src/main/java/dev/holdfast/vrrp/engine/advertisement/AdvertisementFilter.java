@@ -16,7 +16,7 @@ import dev.holdfast.vrrp.wire.VrrpVersion;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Decides for one instance whether a datagram is an advertisement to accept: {@link #read} runs all checks. Allocates nothing. */
+/** Validates received packets against an instance's configuration, without allocating memory. */
 public final class AdvertisementFilter {
     private final AdvertisementReader reader = new AdvertisementReader();
     private final IpFamily ownFamily;
@@ -46,10 +46,10 @@ public final class AdvertisementFilter {
     }
 
     /**
-     * Checks path, sender, form, configuration and signature, in this order.
+     * Checks a packet's TTL and destination, its sender, its format, its settings and its signature, in that order.
      *
      * @param known whether the sender is that of the last accepted advertisement
-     * @return why it is refused, or null: then {@link #advertisement} has it
+     * @return why the packet was rejected, or null if it is valid and available from {@link #advertisement}
      */
     public @Nullable RejectReason read(
             ReceivedDatagram from, boolean known, HostNetwork network, AdvertisementAuthenticator signer) {
@@ -68,19 +68,19 @@ public final class AdvertisementFilter {
             rejection = check(reader, ownFamily, high, low, known);
         }
         if (rejection == null && isUnexpectedMulticast(from) && reader.isForeignRouter(addresses)) {
-            // Even a peer may use this id for another router in the group.
+            // Even a peer may use this ID for an unrelated multicast router.
             rejection = RejectReason.FOREIGN_ROUTER;
         }
-        // Last, because it costs most and remembers the sender.
+        // The signature comes last, because it is the most expensive check, and it updates the sequence numbers.
         return rejection == null ? signer.verify(reader, high, low) : rejection;
     }
 
-    /** Whether it went to a group although this instance uses unicast. */
+    /** Returns whether a packet was sent by multicast although this instance uses unicast. */
     boolean isUnexpectedMulticast(ReceivedDatagram from) {
         return peers != null && IpAddress.isMulticast(ownFamily, from.destinationHigh(), from.destinationLow());
     }
 
-    /** The advertisement that {@link #read} has just accepted. */
+    /** Returns the advertisement that {@link #read} has just accepted. */
     public AdvertisementReader advertisement() {
         return reader;
     }
@@ -110,11 +110,11 @@ public final class AdvertisementFilter {
     }
 
     /**
-     * Checks what the reader has just read.
+     * Compares the reader's current message with the instance's configuration.
      *
      * @param known whether the sender is that of the last accepted advertisement
-     * @return null if it fits, else VERSION, AUTH_TYPE, AUTH_DATA, ADVERTISEMENT_INTERVAL, UNKNOWN_PEER, ADDRESS_LIST or
-     *     FOREIGN_ROUTER
+     * @return null if it fits, else VERSION, AUTH_TYPE, AUTH_DATA, ADVERTISEMENT_INTERVAL, UNKNOWN_PEER, ADDRESS_LIST
+     *     or FOREIGN_ROUTER
      */
     @Nullable
     RejectReason check(
@@ -144,14 +144,14 @@ public final class AdvertisementFilter {
     }
 
     /**
-     * Whether it comes from another virtual router. Advertisements omit excluded addresses, which may be the only shared ones. So an instance that has some
-     * keeps trusting a known sender.
+     * Returns whether the advertisement comes from an unrelated virtual router. An instance with excluded addresses
+     * keeps trusting a known sender, because those addresses are not advertised, and may be the only shared ones.
      */
     private boolean isForeign(AdvertisementReader advertisement, boolean known) {
         return !(known && hasExcluded) && advertisement.isForeignRouter(addresses);
     }
 
-    /** Whether that address is one of the configured peers. */
+    /** Returns whether that address is one of the configured peers. */
     public boolean isPeer(IpFamily family, long sourceHigh, long sourceLow) {
         return peer(family, sourceHigh, sourceLow) != null;
     }
@@ -169,12 +169,14 @@ public final class AdvertisementFilter {
         return null;
     }
 
-    /** Whether to compare the address list. This depends on whether the sender also sent the last advertisement. */
+    /**
+     * Returns whether to compare the address list. This depends on whether the sender also sent the last advertisement.
+     */
     public boolean comparesAddresses(boolean known) {
         return !(known && checks.skipKnownSender());
     }
 
-    /** Whether it carries the configured addresses and no others. */
+    /** Returns whether the advertisement lists exactly the configured VIPs. */
     public boolean addressesAgree(AdvertisementReader advertisement) {
         return advertisement.hasExactly(addresses);
     }

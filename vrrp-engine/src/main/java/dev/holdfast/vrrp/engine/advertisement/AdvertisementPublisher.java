@@ -17,7 +17,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends one instance's advertisements, challenges and their answers. Each advertisement is encoded once, in advance, and sent many times. Use it only on the event
+ * Sends an instance's advertisements, and the challenges and responses of HMAC authentication. Use it only on the event
  * loop.
  */
 public final class AdvertisementPublisher {
@@ -48,7 +48,7 @@ public final class AdvertisementPublisher {
     /** The number of consecutive advertisements that could not be sent to any destination. */
     private int consecutiveFailures;
 
-    /** @param errors receives a sentence for each failure */
+    /** @param errors receives a message for each failure */
     public AdvertisementPublisher(
             AdvertisementDispatcher dispatcher,
             SendingInterface link,
@@ -94,7 +94,7 @@ public final class AdvertisementPublisher {
         transmit(socket, from, link.sendIfindex(), priority);
     }
 
-    /** A virtual MAC is up while MASTER: before the first advertisement, and again if somebody set it down. */
+    /** Brings the virtual MAC up, if there is one. A MASTER needs it before its first advertisement. */
     public void bringUpVirtualMac() {
         int failure = link.bringUp();
         if (failure < 0) {
@@ -102,7 +102,9 @@ public final class AdvertisementPublisher {
         }
     }
 
-    /** Sends an advertisement of the lowest priority, which displaces no MASTER; returns whether it left this host. */
+    /**
+     * Sends an advertisement with the lowest priority, which cannot displace a MASTER, and returns whether that worked.
+     */
     public boolean sendTest() {
         RawSocket socket = link.socket();
         IpAddress from = link.source();
@@ -113,7 +115,7 @@ public final class AdvertisementPublisher {
         return consecutiveFailures == 0;
     }
 
-    /** Sends a challenge to the MASTER. Only a fresh answer distinguishes a wrong clock from a replay. */
+    /** Sends a challenge to the MASTER, whose response distinguishes a wrong clock from a replay. */
     void challenge(long now) {
         RawSocket socket = dispatcher.socket();
         IpAddress from = link.source();
@@ -123,12 +125,15 @@ public final class AdvertisementPublisher {
         }
         pauseChallenges(now);
         if (signer.challenge()) {
-            // Never from a virtual MAC: the switch would take this host for the MASTER.
+            // Never send this from the virtual MAC, because the switch would then forward the VIP's traffic here.
             transmit(socket, from, socket.ifindex(), router.effectivePriority());
         }
     }
 
-    /** Answers a challenge. A MASTER that has resigned repeats the resignation, unless another router may be MASTER by now. */
+    /**
+     * Responds to a challenge. A MASTER that has resigned repeats its resignation, unless there may be a successor, to
+     * which the BACKUPs would attribute it.
+     */
     void respond() {
         boolean resigned = router.isHandingOver();
         if (router.state() == VrrpState.MASTER
@@ -138,12 +143,15 @@ public final class AdvertisementPublisher {
         }
     }
 
-    /** Called after a challenge or an accepted advertisement, because some networks deliver each advertisement twice. */
+    /**
+     * Suppresses challenges briefly. This is also needed after an accepted advertisement, because some networks deliver
+     * each packet twice, and the duplicate looks like a replay.
+     */
     void pauseChallenges(long now) {
         nextChallengeAtNanos = now + router.activeIntervalNanos() / CHALLENGES_PER_INTERVAL;
     }
 
-    /** Whether it has the source and the priority of the last advertisement: some switches send multicast back. */
+    /** Returns whether a packet matches this instance's last advertisement. Some switches reflect multicast packets. */
     boolean isReflection(ReceivedDatagram from) {
         IpAddress own = link.source();
         ByteBuffer bytes = from.datagram();
@@ -154,12 +162,12 @@ public final class AdvertisementPublisher {
                 && Byte.toUnsignedInt(bytes.get(bytes.position() + PRIORITY_OFFSET)) == lastPriority;
     }
 
-    /** How many advertisements were sent. */
+    /** Returns the number of advertisements that were sent successfully. */
     public long sent() {
         return sent;
     }
 
-    /** How many of them were of priority 0. */
+    /** Returns how many of the sent advertisements had priority 0. */
     public long resignations() {
         return resignations;
     }
@@ -177,14 +185,14 @@ public final class AdvertisementPublisher {
     }
 
     private void reportFailure(int failure) {
-        // Not a missing capability: that was checked when the socket was opened.
+        // EPERM cannot mean a missing capability here, because opening the socket would have failed.
         String cause = Errno.EPERM.is(failure)
                 ? "EPERM, this host's firewall (nftables or iptables) is dropping IP protocol 112"
                 : Errno.describe(failure);
         errors.accept("failed to send an advertisement on " + spec.interfaceName() + ": " + cause);
     }
 
-    /** Whether the other routers must consider this MASTER down, because none of its latest advertisements left this host. */
+    /** Returns whether so many advertisements in a row have failed that the other routers consider this MASTER down. */
     boolean isSendingBroken() {
         return consecutiveFailures > RouterSettings.DEFAULT_DOWN_TIMER_ADVERTISEMENTS;
     }
@@ -234,7 +242,7 @@ public final class AdvertisementPublisher {
         return new AdvertisementFrames(spec.advertisement(priority), addressing, signer.hmac());
     }
 
-    /** Drops the encoded advertisements, because their content or source changed. */
+    /** Discards the encoded advertisements, because their content or source address has changed. */
     public void forget() {
         if (frames != null) {
             frames.close();

@@ -7,7 +7,7 @@ import java.time.Duration;
 import java.util.Locale;
 import java.util.Optional;
 
-/** The advertisement that an instance heard last. Remembering one allocates nothing. */
+/** The last advertisement that an instance has accepted, and the count of all accepted advertisements. */
 public final class LastAdvertisement {
     private final IpFamily family;
     private boolean received;
@@ -18,7 +18,6 @@ public final class LastAdvertisement {
     private long count;
     private long resignations;
 
-    /** Starts with no advertisement heard. */
     public LastAdvertisement(IpFamily family) {
         this.family = family;
     }
@@ -36,47 +35,47 @@ public final class LastAdvertisement {
         }
     }
 
-    /** Whether that address sent the last one. */
+    /** Returns whether the last advertisement came from this address. */
     public boolean isFrom(long sourceHigh, long sourceLow) {
         return received && high == sourceHigh && low == sourceLow;
     }
 
-    /** How many so far. */
+    /** Returns the number of accepted advertisements. */
     public long count() {
         return count;
     }
 
-    /** How many of them were of priority 0. */
+    /** Returns how many of the accepted advertisements had priority 0. */
     public long resignations() {
         return resignations;
     }
 
-    /** The priority in it; 0 before the first. */
+    /** Returns the priority in the last advertisement, or 0 if there was none. */
     public int priority() {
         return priority;
     }
 
-    /** Who sent it. */
+    /** Returns the sender, or the unspecified address if there was no advertisement. */
     public IpAddress from() {
         return new IpAddress(family, high, low);
     }
 
-    /** Who sent it, if there was one. */
+    /** Returns the sender, or empty if there was no advertisement. */
     public Optional<IpAddress> sender() {
         return received ? Optional.of(from()) : Optional.empty();
     }
 
-    /** Who sent it, if it came after that time. */
+    /** Returns the sender, or empty if no advertisement has arrived since the given time. */
     public Optional<IpAddress> senderSince(long nanos) {
         return sender().filter(_ -> atNanos - nanos > 0);
     }
 
-    /** How long ago it came. */
+    /** Returns the time since the last advertisement. */
     public Duration age(long now) {
         return Duration.ofNanos(now - atNanos);
     }
 
-    /** Describes the advertisement's part in a transition; empty if it had none. */
+    /** Describes how the advertisement led to a transition, or returns an empty string if it played no part. */
     public String detail(TransitionReason why, long now) {
         return switch (why) {
             case HIGHER_PRIORITY, HIGHER_ADDRESS, NOT_HEARD, PREEMPTED_LOWER_PRIORITY ->

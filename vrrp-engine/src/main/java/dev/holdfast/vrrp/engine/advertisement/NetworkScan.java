@@ -23,23 +23,26 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** Inspects this host's network and listens to the wire, without an engine. Blocks, changes nothing, sends nothing. */
+/**
+ * Lists this host's interfaces and listens for advertisements, without starting an engine. Its methods block, and never
+ * send a packet or change the host.
+ */
 public final class NetworkScan {
     private static final long PAUSE_MILLIS = 10;
-    /** Type 1 in the lower half of the first byte: an advertisement, in every version. */
+    /** The packet type of an advertisement, which is in the lower half of the first byte in every version. */
     private static final int ADVERTISEMENT = 1;
 
     private static final int HEADER = 8;
 
-    /** One per virtual router id and some more, as a limit against forged routers. */
+    /** The maximum number of routers to report, which bounds the memory that forged packets can use. */
     static final int MAX_OBSERVED = 1024;
 
     private NetworkScan() {}
 
     /**
-     * This host's network interfaces, in the kernel's order.
+     * Returns this host's network interfaces, in the kernel's order.
      *
-     * @throws EngineException if the kernel does not list them
+     * @throws EngineException if the interfaces cannot be listed
      */
     public static List<InterfaceInfo> interfaces() throws EngineException {
         try (Arena arena = Arena.ofConfined();
@@ -67,12 +70,12 @@ public final class NetworkScan {
     }
 
     /**
-     * Listens to the advertisements that reach an interface.
+     * Listens for advertisements on an interface. Those that this host's firewall drops are not seen.
      *
-     * @param groups the multicast groups to hear
-     * @param duration at least this long
-     * @return one for each sender and virtual router, except those that a firewall drops
-     * @throws EngineException if this process may not listen
+     * @param groups the multicast groups to join
+     * @param duration how long to listen
+     * @return one advertisement for each sender and virtual router
+     * @throws EngineException if the socket cannot be opened, for example without CAP_NET_RAW
      */
     public static Set<ObservedAdvertisement> listen(
             int ifindex, IpFamily family, Set<IpAddress> groups, Duration duration)
@@ -97,7 +100,7 @@ public final class NetworkScan {
         }
     }
 
-    /** Less strict than the codec, because the scan must also find faulty advertisements. */
+    /** Parses an advertisement more leniently than the engine does, because the scan must also find invalid ones. */
     static void read(
             IpAddress source, boolean unicast, int hopLimit, ByteBuffer message, Set<ObservedAdvertisement> observed) {
         int start = message.position();
@@ -139,7 +142,7 @@ public final class NetworkScan {
             return Optional.of(new Authentication.None());
         }
         Authentication.Pass password = new Authentication.Pass(new String(trailer, StandardCharsets.UTF_8));
-        // A long password is cut after eight bytes, perhaps inside a character. No string encodes to such bytes.
+        // A long password is truncated to eight bytes, possibly within a character, and then cannot be written as text.
         return type == 1 && trailer[0] != 0 && Arrays.equals(password.data(), trailer)
                 ? Optional.of(password)
                 : Optional.empty();

@@ -7,38 +7,38 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * An advertisement of another router.
+ * An advertisement that a {@link NetworkScan} has received.
  *
- * @param source who sent it
  * @param virtualRouterId 1..255
  * @param priority 0..255
- * @param addresses the virtual addresses it names
- * @param settings what a router must share with it
+ * @param addresses the advertised VIPs
+ * @param settings the settings that another router needs in order to work with the sender
  */
 public record ObservedAdvertisement(
         IpAddress source, int virtualRouterId, int priority, Set<IpAddress> addresses, Settings settings) {
     /**
-     * What routers must have in common besides the id, or they refuse each other's advertisements and both are MASTER.
+     * The settings on which the routers of a virtual router must agree. If they differ, the routers reject each other's
+     * advertisements, and each becomes MASTER.
      *
      * @param version 2 or 3; others are invalid
-     * @param interval between two advertisements
-     * @param authentication empty if it can't be derived from the advertisement, such as a signed one
-     * @param unicast whether it was sent only to this host
-     * @param hopLimit the TTL that it arrived with; keepalived sends unicast over IPv6 with 64
+     * @param interval the advertisement interval
+     * @param authentication the authentication, or empty if it cannot be copied from the advertisement, as with a
+     *     signature
+     * @param unicast whether the advertisement was sent by unicast
+     * @param hopLimit the TTL or hop limit on arrival. keepalived uses 64 for unicast over IPv6
      */
     public record Settings(
             int version, Duration interval, Optional<Authentication> authentication, boolean unicast, int hopLimit) {
-        /** Version 2, each second, without a password, by multicast. */
+        /** The defaults: version 2, a 1 s interval, no password, and multicast. */
         public static final Settings DEFAULT =
                 new Settings(2, Duration.ofSeconds(1), Optional.of(new Authentication.None()), false);
 
-        /** With the hop limit that the protocol demands. */
+        /** Creates settings with the standard hop limit of 255. */
         public Settings(int version, Duration interval, Optional<Authentication> authentication, boolean unicast) {
             this(version, interval, authentication, unicast, 255);
         }
     }
 
-    /** Copies the set. */
     public ObservedAdvertisement {
         addresses = Set.copyOf(addresses);
     }

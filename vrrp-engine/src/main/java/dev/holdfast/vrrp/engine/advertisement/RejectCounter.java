@@ -4,7 +4,7 @@ import dev.holdfast.vrrp.wire.RejectReason;
 import java.util.EnumMap;
 import java.util.Map;
 
-/** Counts every refused datagram but limits the reports, so that a packet flood does not flood the log. */
+/** Counts every rejected datagram but limits the reports, so that a packet flood does not flood the log. */
 public final class RejectCounter {
     /** The minimum time between two reports of the same reason. */
     public static final long QUIET_NANOS = 30_000_000_000L;
@@ -14,7 +14,7 @@ public final class RejectCounter {
         private long quietUntil = Long.MIN_VALUE;
     }
 
-    /** One for each reason from the start, so that counting does not allocate. */
+    /** A counter for every reason, created in advance so that counting allocates no memory. */
     private final Map<RejectReason, Counter> counters = new EnumMap<>(RejectReason.class);
 
     /** Starts with all counters at zero. */
@@ -24,11 +24,7 @@ public final class RejectCounter {
         }
     }
 
-    /**
-     * Counts one.
-     *
-     * @return whether it should be reported
-     */
+    /** Counts a rejected packet, and returns whether to report it. */
     public boolean count(RejectReason reason, long now) {
         Counter counter = counters.get(reason);
         if (counter == null) {
@@ -42,7 +38,7 @@ public final class RejectCounter {
         return true;
     }
 
-    /** The counts that are not zero. */
+    /** Returns the nonzero counts. */
     public Map<RejectReason, Long> counts() {
         Map<RejectReason, Long> seen = new EnumMap<>(RejectReason.class);
         counters.forEach((reason, counter) -> {

@@ -7,9 +7,12 @@ import dev.holdfast.vrrp.wire.RejectReason;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Whose advertisements were refused lately, and why. Remembering one allocates nothing. */
+/**
+ * Remembers the hosts whose advertisements were rejected most recently, and why. It uses fixed arrays, so that a packet
+ * flood allocates no memory.
+ */
 public final class RejectedSenders {
-    /** The maximum number of senders to remember; more are a flood. */
+    /** The maximum number of senders. Beyond it, the oldest entry is replaced. */
     private static final int MAX_SENDERS = 8;
 
     private final long[] high = new long[MAX_SENDERS];
@@ -18,7 +21,7 @@ public final class RejectedSenders {
     private final RejectReason[] reasons = new RejectReason[MAX_SENDERS];
     private int size;
 
-    /** Records the sender of a refused advertisement. */
+    /** Records the sender of a rejected advertisement. */
     public void remember(long now, RejectReason reason, long sourceHigh, long sourceLow) {
         int index = size;
         for (int i = 0; i < size; i++) {
@@ -48,7 +51,7 @@ public final class RejectedSenders {
         return oldest;
     }
 
-    /** Those that were refused within that time. */
+    /** Returns the senders that were rejected within the last {@code nanos} nanoseconds. */
     public List<RejectedSender> within(long nanos, long now, IpFamily family) {
         List<RejectedSender> senders = new ArrayList<>();
         for (int i = 0; i < size; i++) {

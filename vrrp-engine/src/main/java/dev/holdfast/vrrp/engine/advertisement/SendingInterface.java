@@ -17,7 +17,7 @@ import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** An instance's interface and source address, or the reason why it can't send. */
+/** Tracks the interface and the source address that an instance sends from, and any fault that prevents it. */
 public final class SendingInterface {
     private static final long RETRY_NANOS = 1_000_000_000;
 
@@ -28,7 +28,7 @@ public final class SendingInterface {
     private @Nullable IpAddress source;
     private @Nullable String fault;
     private boolean sendingImpossible;
-    /** Virtual addresses that were seen as this host's own addresses. */
+    /** The address owner's VIPs that have been seen as this host's own addresses. */
     private final Set<IpAddress> own = new HashSet<>();
 
     private long retryAtNanos = Long.MAX_VALUE;
@@ -41,24 +41,24 @@ public final class SendingInterface {
                 spec.virtualMac().map(mac -> new VirtualMacLink(services, mac)).orElse(null);
     }
 
-    /** The link for addresses that name no other device; 0 while there is none. */
+    /** Returns the index of the default interface for the VIPs, or 0 if it does not exist. */
     public int ifindex() {
         return virtual == null ? ifindex : virtual.ifindex();
     }
 
-    /** The socket for sending advertisements; null while there is none. */
+    /** Returns the socket for sending advertisements, or null if none is open. */
     public @Nullable RawSocket socket() {
         RawSocket ofVirtual = virtual == null ? null : virtual.socket();
         return ofVirtual != null ? ofVirtual : dispatcher.socket();
     }
 
-    /** The link that advertisements are sent on. */
+    /** Returns the index of the interface on which advertisements are sent. */
     public int sendIfindex() {
         return virtual == null || virtual.socket() == null ? ifindex : virtual.ifindex();
     }
 
     /**
-     * Prepares the link for MASTER; call it before the first advertisement.
+     * Brings the virtual MAC up, if there is one.
      *
      * @return 0, or -errno
      */
@@ -66,7 +66,7 @@ public final class SendingInterface {
         return virtual == null ? 0 : virtual.bringUp();
     }
 
-    /** Sets the virtual MAC down, if there is one. */
+    /** Brings the virtual MAC down, if there is one. */
     public void bringDown() {
         if (virtual != null) {
             virtual.bringDown();
@@ -80,22 +80,25 @@ public final class SendingInterface {
         }
     }
 
-    /** The last source address; it stays known while it is missing. */
+    /** Returns the last known source address, even if it has since been removed, or null if there never was one. */
     public @Nullable IpAddress source() {
         return source;
     }
 
-    /** Why the instance can't serve, or null. */
+    /** Returns why the instance must be in FAULT, or null if its interfaces are usable. */
     public @Nullable String fault() {
         return fault;
     }
 
-    /** Whether advertisements can be sent. After a fault of another interface, the instance can still send its resignation. */
+    /**
+     * Returns whether advertisements can be sent. After a fault of another interface, the instance can still send its
+     * resignation.
+     */
     public boolean canSend() {
         return !sendingImpossible;
     }
 
-    /** When {@link #refresh} must retry a failed system call; {@link Long#MAX_VALUE}: never. */
+    /** Returns when {@link #refresh} must retry a failed system call, or {@link Long#MAX_VALUE} for never. */
     public long retryAtNanos() {
         return retryAtNanos;
     }
@@ -111,13 +114,13 @@ public final class SendingInterface {
         boolean changed = index != ifindex;
         ifindex = index;
         dispatcher.updateLink(link);
-        // No event reports that descriptors or memory are available again.
+        // Retry periodically, because no event reports that file descriptors or memory are available again.
         retryAtNanos = dispatcher.isComplete() ? Long.MAX_VALUE : now + RETRY_NANOS;
         if (virtual != null) {
             int before = virtual.ifindex();
             virtual.updateLink(link, spec);
             changed |= virtual.ifindex() != before;
-            // No event reports a change of its settings either.
+            // Poll the macvlan, because no event reports a change of its sysctl settings.
             retryAtNanos = now + RETRY_NANOS;
         }
         IpAddress found = link == null ? null : chooseSource(spec, link);
@@ -137,7 +140,10 @@ public final class SendingInterface {
         return changed;
     }
 
-    /** If only the source address is gone, the instance can still resign from it: multicast advertisements need no reply. */
+    /**
+     * Returns whether the only fault is that the source address is gone. The instance can then still resign from that
+     * address, because a multicast advertisement needs no route.
+     */
     private boolean hasLostOnlySource(InstanceSpec spec, @Nullable IpAddress found) {
         return found == null
                 && source != null
@@ -168,9 +174,9 @@ public final class SendingInterface {
     }
 
     /**
-     * The fault of an owner whose own address was removed. Holdfast does not put it back: it would become a virtual
-     * address, and a DHCP server may have given it to another host. Null if nothing is gone. Also null if other own
-     * addresses remain, because they would stay here in FAULT while another host took them too.
+     * Returns a fault if the address owner's own address was removed, or else null. Holdfast does not restore the
+     * address, because a DHCP server may have assigned it to another host. There is no fault as long as another of the
+     * owner's addresses remains, because that one would then be on both this host and the new MASTER.
      */
     private @Nullable String ownAddressFault(InstanceSpec spec) {
         if (spec.priority() != RouterSettings.OWNER_PRIORITY) {
@@ -191,13 +197,13 @@ public final class SendingInterface {
         return hasOwn ? null : gone;
     }
 
-    /** Why the links besides the interface can't serve, or null. */
+    /** Returns the fault of the virtual MAC or of a VIP's separate device, or null. */
     private @Nullable String otherLinkFault(InstanceSpec spec) {
         String ofVirtual = virtual == null ? null : virtual.fault();
         return ofVirtual == null ? deviceFault(spec) : ofVirtual;
     }
 
-    /** Why another interface that holds some of the addresses can't serve, or null. */
+    /** Returns the fault of a tracked device that one of the VIPs is assigned to, or null. */
     private @Nullable String deviceFault(InstanceSpec spec) {
         String fault = deviceFault(spec, spec.addresses());
         return fault == null ? deviceFault(spec, spec.excludedAddresses()) : fault;
@@ -237,8 +243,9 @@ public final class SendingInterface {
     }
 
     /**
-     * Prefers the configured address, then one in the list of peers, then the current source, then the interface's first address that is not
-     * virtual. An owner may use a virtual one. Over IPv6 it is link-local, unless the peers have global addresses.
+     * Chooses the source address. In order of preference, this is the configured address, one that is in the list of
+     * unicast peers, the current source, or the interface's first address that is not a VIP. Only the address owner may
+     * fall back to a VIP. Over IPv6 the source is link-local, unless the peers have global addresses.
      */
     private @Nullable IpAddress chooseSource(InstanceSpec spec, Link link) {
         Optional<IpAddress> configured = spec.transport().source();
@@ -252,7 +259,7 @@ public final class SendingInterface {
         IpAddress virtual = null;
         for (HostAddress entry : services.network().addresses(link.index(), spec.family())) {
             IpAddress address = entry.address();
-            // A DHCP client without a lease makes up a link-local address. Unicast peers would not know it.
+            // A DHCP client without a lease assigns itself a link-local address, which unicast peers would reject.
             boolean fits = spec.family() == IpFamily.IPV4
                     ? !address.isLinkLocal() || usesLinkLocalSource(spec)
                     : (address.isLinkLocal() == usesLinkLocalSource(spec)

@@ -7,8 +7,8 @@ import java.lang.foreign.MemoryLayout;
 import java.lang.foreign.MemorySegment;
 
 /**
- * CLOCK_BOOTTIME, clock_gettime(2): like {@link System#nanoTime}, but it keeps running while the host is suspended. After a resume, a MASTER must see
- * that its advertisement is overdue.
+ * Reads CLOCK_BOOTTIME, which is like {@link System#nanoTime} but keeps running while the host is suspended. After a
+ * resume, a MASTER can therefore tell that it has been silent, and that another host may have taken over.
  */
 public final class BootClock {
     private static final int CLOCK_BOOTTIME = 7;
@@ -18,7 +18,7 @@ public final class BootClock {
 
     private BootClock() {}
 
-    /** Nanoseconds since boot; monotonic. Allocates only on a thread's first call. */
+    /** Returns the nanoseconds since the host booted. */
     public static long nanos() {
         MemorySegment timespec = TIMESPEC.get();
         if (!Libc.clockGettime(CLOCK_BOOTTIME, timespec)) {

@@ -5,12 +5,15 @@ import java.nio.ByteBuffer;
 import java.nio.IntBuffer;
 import java.util.stream.LongStream;
 
-/** Instructions of classic BPF (linux/filter.h); each is a long: code (16 bits), jump if true (8), if false (8), operand (32). */
+/**
+ * Builds socket filters in classic BPF (linux/filter.h). Each instruction is a {@code long} that consists of the opcode
+ * (16 bits), the jump offsets for true and for false (8 bits each), and the operand (32 bits).
+ */
 public final class Bpf {
     public static final int LOAD_WORD = 0x20;
     public static final int LOAD_HALF = 0x28;
     public static final int LOAD_BYTE = 0x30;
-    /** Into the index register: the length of the IPv4 header that starts at the offset. */
+    /** Loads the length of the IPv4 header at the offset into the index register. */
     public static final int LOAD_HEADER_LENGTH = 0xB1;
 
     /** Loads the byte at the index register plus the offset. */
@@ -21,25 +24,25 @@ public final class Bpf {
     /** The maximum length of a program (BPF_MAXINSNS). */
     public static final int MAX_INSTRUCTIONS = 4096;
 
-    /** Add it to an offset to count from the IP header (SKF_NET_OFF). */
+    /** Makes an offset relative to the IP header when it is added to it (SKF_NET_OFF). */
     public static final int NETWORK_HEADER = -0x100000;
 
     private static final int RETURN = 0x06;
     private static final int ALL_BYTES = 0x40000;
 
-    /** Ends the program: the whole packet is taken. */
+    /** The instruction that accepts the whole packet. */
     public static final long PASS = instruction(RETURN, 0, 0, ALL_BYTES);
-    /** Ends the program: the packet is dropped. */
+    /** The instruction that drops the packet. */
     public static final long DROP = instruction(RETURN, 0, 0, 0);
 
     private Bpf() {}
 
-    /** Little-endian struct sock_filter as one long. */
+    /** Encodes an instruction as a little-endian {@code struct sock_filter}. */
     public static long instruction(int code, int ifTrue, int ifFalse, int operand) {
         return code | (long) ifTrue << 16 | (long) ifFalse << 24 | (operand & 0xFFFF_FFFFL) << 32;
     }
 
-    /** A load from an offset of the packet, in network byte order. */
+    /** Encodes an instruction that loads from an offset in the packet, in network byte order. */
     public static long load(int code, int offset) {
         return instruction(code, 0, 0, offset);
     }
@@ -52,7 +55,10 @@ public final class Bpf {
         return program.add(DROP).build().toArray();
     }
 
-    /** Adds instructions that end with the verdict if the packet has these bytes, a multiple of four, at the offset. */
+    /**
+     * Appends instructions that return the verdict if the packet contains these bytes at the offset. The number of
+     * bytes must be a multiple of four.
+     */
     public static void endIfEqual(LongStream.Builder program, int offset, byte[] bytes, long verdict) {
         IntBuffer words = ByteBuffer.wrap(bytes).asIntBuffer();
         for (int i = 0; i < words.limit(); i++) {
@@ -64,7 +70,7 @@ public final class Bpf {
         program.add(verdict);
     }
 
-    /** Makes the program the socket's filter: 0, or -errno. */
+    /** Attaches the program to a socket, and returns 0 or -errno. */
     public static int attach(Libc libc, int fd, long... program) {
         try (Arena scratch = Arena.ofConfined()) {
             return libc.setsockopt(fd, Linux.SOL_SOCKET, Linux.SO_ATTACH_FILTER, Layouts.sockFprog(scratch, program));

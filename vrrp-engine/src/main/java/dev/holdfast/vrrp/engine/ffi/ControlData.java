@@ -6,7 +6,7 @@ import static java.lang.foreign.ValueLayout.JAVA_LONG;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 
-/** Iterates over the control messages of recvmsg(2); see cmsg(3). Allocates nothing once made. */
+/** Iterates over the control messages that recvmsg(2) returns, without allocating memory; see cmsg(3). */
 final class ControlData {
 
     private static final long CAPACITY = 128;
@@ -48,14 +48,14 @@ final class ControlData {
         return true;
     }
 
-    /** Whether this message has the given level and type and is long enough. */
+    /** Returns whether this message has the given level and type and is long enough. */
     boolean is(int level, int type, long bytes) {
         return control.get(JAVA_INT, at + LEVEL) == level
                 && control.get(JAVA_INT, at + TYPE) == type
                 && size >= HEADER + bytes;
     }
 
-    /** The offset of this message's data. */
+    /** Returns the offset of this message's data. */
     long data() {
         return at + HEADER;
     }

@@ -1,6 +1,6 @@
 package dev.holdfast.vrrp.engine.ffi;
 
-/** The error numbers that the engine knows. The same on x86-64 and aarch64 (asm-generic/errno.h). */
+/** The error numbers that the engine can describe, which are the same on x86-64 and aarch64 (asm-generic/errno.h). */
 public enum Errno {
     EPERM(1, "operation not permitted (root or CAP_NET_ADMIN and CAP_NET_RAW are needed)"),
     ENOENT(2, "no such file or entry"),
@@ -51,20 +51,20 @@ public enum Errno {
         this.text = text;
     }
 
-    /** The positive number that the kernel uses. */
+    /** Returns the positive number that the kernel uses. */
     public int number() {
         return number;
     }
 
-    /** Whether a call's result, as {@link Libc} returns it, is this error. */
+    /** Returns whether a call's result, as {@link Libc} returns it, is this error. */
     public boolean is(long result) {
         return result == -number;
     }
 
     /**
-     * Name and meaning of a failed call's result, for messages.
+     * Returns the name and the meaning of an error, for messages.
      *
-     * @param result a negative result as {@link Libc} returns it; the positive number is taken as well
+     * @param result a negated error number as {@link Libc} returns it, or the positive number
      */
     public static String describe(long result) {
         long number = Math.abs(result);

@@ -15,7 +15,7 @@ import java.lang.foreign.StructLayout;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
 
-/** The C structs of IPv6 sockets, ipv6(7), beside {@link Layouts}. Addresses are two longs, upper half first. */
+/** The IPv6 counterpart of {@link Layouts}; see ipv6(7). Addresses are passed as their upper and lower 64 bits. */
 public final class Ipv6Layouts {
     private static final ValueLayout.OfLong NETWORK_LONG = JAVA_LONG_UNALIGNED.withOrder(ByteOrder.BIG_ENDIAN);
 
@@ -32,7 +32,7 @@ public final class Ipv6Layouts {
             MemoryLayout.sequenceLayout(16, JAVA_BYTE).withName("ipv6mr_multiaddr"),
             JAVA_INT.withName("ipv6mr_interface"));
 
-    /** struct cmsghdr with the struct in6_pktinfo of IPV6_PKTINFO behind it. */
+    /** struct cmsghdr with the struct in6_pktinfo of IPV6_PKTINFO after it. */
     public static final StructLayout CMSG_PKTINFO = MemoryLayout.structLayout(
             JAVA_LONG.withName("cmsg_len"),
             JAVA_INT.withName("cmsg_level"),
@@ -55,7 +55,7 @@ public final class Ipv6Layouts {
 
     private Ipv6Layouts() {}
 
-    /** A socket address with port 0; link-local ones and groups belong to the interface. */
+    /** Allocates a socket address with port 0. The interface is the scope of a link-local or multicast address. */
     public static MemorySegment sockaddr(SegmentAllocator allocator, long high, long low, int ifindex) {
         MemorySegment address = allocator.allocate(SOCKADDR_IN6);
         address.set(JAVA_SHORT, 0, (short) Linux.AF_INET6);
@@ -64,17 +64,17 @@ public final class Ipv6Layouts {
         return address;
     }
 
-    /** The upper half of a socket address. */
+    /** Returns the upper half of a socket address. */
     public static long high(MemorySegment sockaddr) {
         return sockaddr.get(NETWORK_LONG, SIN6_ADDR);
     }
 
-    /** The lower half of a socket address. */
+    /** Returns the lower half of a socket address. */
     public static long low(MemorySegment sockaddr) {
         return sockaddr.get(NETWORK_LONG, SIN6_ADDR + Long.BYTES);
     }
 
-    /** A multicast group on one interface. */
+    /** Allocates the request to join or leave a multicast group on an interface. */
     public static MemorySegment mreq(SegmentAllocator allocator, long high, long low, int ifindex) {
         MemorySegment membership = allocator.allocate(IPV6_MREQ);
         put(membership, 0, high, low);
@@ -83,12 +83,12 @@ public final class Ipv6Layouts {
     }
 
     /**
-     * Builds a message for sendmsg(2) in the arena. IPV6_PKTINFO sets the source and the interface. The hop limit is set only if it differs from the
-     * socket's.
+     * Builds a message for sendmsg(2) in the arena. IPV6_PKTINFO sets the source and the interface. The hop limit is
+     * set only if it differs from the socket's.
      *
      * @param data what to send; not copied, so the caller may change it between calls
      * @param destination a socket address
-     * @param ifindex the interface to leave by
+     * @param ifindex the outgoing interface
      * @param hopLimit 1..255; the socket's default must be 255
      */
     public static MemorySegment message(
@@ -118,7 +118,7 @@ public final class Ipv6Layouts {
         segment.set(NETWORK_LONG, offset + Long.BYTES, low);
     }
 
-    /** A message for recvmsg(2), which also returns the sender, the destination and the hop limit. */
+    /** A reusable message for recvmsg(2), which also provides a packet's sender, destination and hop limit. */
     public static final class ReceiveMessage {
         private final MemorySegment message;
         private final MemorySegment sender;
@@ -127,14 +127,14 @@ public final class Ipv6Layouts {
         private long destinationLow;
         private int hopLimit;
 
-        /** @param buffer takes the data */
+        /** @param buffer receives the packet's data */
         public ReceiveMessage(Arena arena, MemorySegment buffer) {
             this.sender = arena.allocate(SOCKADDR_IN6);
             this.control = new ControlData(arena);
             this.message = Layouts.message(arena, buffer, sender, control.segment());
         }
 
-        /** Receives: the length, or -1. */
+        /** Receives a packet, and returns its length, or -1 on failure. */
         public int receive(int fd) {
             Layouts.resetLengths(message, sender.byteSize(), control.segment().byteSize());
             int received = (int) Libc.recvmsg(fd, message, 0);
@@ -173,7 +173,7 @@ public final class Ipv6Layouts {
             return destinationLow;
         }
 
-        /** 0..255; -1 if the kernel did not tell. */
+        /** Returns the hop limit, or -1 if the kernel did not report it. */
         public int hopLimit() {
             return hopLimit;
         }

@@ -18,8 +18,8 @@ import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 
 /**
- * The C structs that the engine hands to the kernel, and how to fill them. Both supported architectures, x86-64 and
- * aarch64, are little-endian LP64 with the same alignment, so every struct here is the same on both.
+ * The layouts of the C structs that the engine passes to the kernel, with methods that allocate and fill them. They are
+ * the same on x86-64 and aarch64, which are both little-endian LP64 with the same alignment rules.
  */
 public final class Layouts {
     private static final ValueLayout.OfShort NETWORK_SHORT = JAVA_SHORT.withOrder(ByteOrder.BIG_ENDIAN);
@@ -79,7 +79,7 @@ public final class Layouts {
             JAVA_INT.withName("msg_flags"),
             MemoryLayout.paddingLayout(4));
 
-    /** struct cmsghdr with the struct in_pktinfo of IP_PKTINFO behind it, cmsg(3) and ip(7). */
+    /** struct cmsghdr with the struct in_pktinfo of IP_PKTINFO after it, cmsg(3) and ip(7). */
     public static final StructLayout CMSG_PKTINFO = MemoryLayout.structLayout(
             JAVA_LONG.withName("cmsg_len"),
             JAVA_INT.withName("cmsg_level"),
@@ -89,10 +89,10 @@ public final class Layouts {
             MemoryLayout.sequenceLayout(4, JAVA_BYTE).withName("ipi_addr"),
             MemoryLayout.paddingLayout(4));
 
-    /** What cmsg_len says: header and payload without the padding after it. */
+    /** The value of cmsg_len, which covers the header and the payload but not the trailing padding. */
     private static final long CMSG_PKTINFO_LENGTH = 28;
 
-    /** struct cmsghdr with an int behind it: the hop limit of IPV6_HOPLIMIT. */
+    /** struct cmsghdr with an int after it: the hop limit of IPV6_HOPLIMIT. */
     public static final StructLayout CMSG_INT = MemoryLayout.structLayout(
             JAVA_LONG.withName("cmsg_len"),
             JAVA_INT.withName("cmsg_level"),
@@ -131,7 +131,7 @@ public final class Layouts {
 
     private Layouts() {}
 
-    /** An IPv4 socket address with port 0, as raw sockets want it; the address as an unsigned 32-bit number. */
+    /** Allocates an IPv4 socket address with port 0, as raw sockets require, from an unsigned 32-bit number. */
     public static MemorySegment sockaddrIn(SegmentAllocator allocator, long ipv4) {
         MemorySegment address = allocator.allocate(SOCKADDR_IN);
         address.set(JAVA_SHORT, 0, (short) Linux.AF_INET);
@@ -139,7 +139,7 @@ public final class Layouts {
         return address;
     }
 
-    /** A link-layer address: where an AF_PACKET socket sends to. */
+    /** Allocates the link-layer address that an AF_PACKET socket binds or sends to. */
     public static MemorySegment sockaddrLl(SegmentAllocator allocator, int etherType, int ifindex, byte[] mac) {
         MemorySegment address = allocator.allocate(SOCKADDR_LL);
         address.set(JAVA_SHORT, 0, (short) Linux.AF_PACKET);
@@ -155,7 +155,7 @@ public final class Layouts {
         sockaddrLl.set(JAVA_INT, SLL_IFINDEX, ifindex);
     }
 
-    /** A netlink address with port 0: the kernel as the receiver, or for bind "choose one for me". */
+    /** Allocates a netlink address with port 0, which addresses the kernel, or lets it assign a port in bind(2). */
     public static MemorySegment sockaddrNl(SegmentAllocator allocator, int groups) {
         MemorySegment address = allocator.allocate(SOCKADDR_NL);
         address.set(JAVA_SHORT, 0, (short) Linux.AF_NETLINK);
@@ -163,13 +163,14 @@ public final class Layouts {
         return address;
     }
 
-    /** The port of a netlink address. */
+    /** Returns the port of a netlink address. */
     public static int netlinkPort(MemorySegment sockaddrNl) {
         return sockaddrNl.get(JAVA_INT, NL_PID);
     }
 
     /**
-     * The address of a Unix socket, without padding: in the abstract namespace every byte is part of the name.
+     * Allocates the address of a Unix socket. It has no padding, because in the abstract namespace every byte is part
+     * of the name.
      *
      * @param name an absolute path, or {@code @} and a name in the abstract namespace
      * @throws IllegalArgumentException if it is neither, or longer than the kernel takes
@@ -192,7 +193,7 @@ public final class Layouts {
         return address;
     }
 
-    /** A multicast group on one interface; group 0 for the interface alone (IP_MULTICAST_IF). */
+    /** Allocates a multicast membership request. With group 0, it only selects the interface, for IP_MULTICAST_IF. */
     public static MemorySegment ipMreqn(SegmentAllocator allocator, long group, int ifindex) {
         MemorySegment membership = allocator.allocate(IP_MREQN);
         putIpv4(membership, 0, group);
@@ -236,7 +237,7 @@ public final class Layouts {
      * @param data what to send; not copied, so the caller may change it between calls
      * @param destination a socket address
      * @param sourceIpv4 the source address as an unsigned 32-bit number; must be one of this host's
-     * @param ifindex the interface to leave by
+     * @param ifindex the outgoing interface
      */
     public static MemorySegment message(
             Arena arena, MemorySegment data, MemorySegment destination, long sourceIpv4, int ifindex) {
@@ -257,7 +258,7 @@ public final class Layouts {
         control.set(JAVA_INT, offset + CMSG_VALUE, value);
     }
 
-    /** A struct msghdr over these parts. */
+    /** Allocates a struct msghdr that points to the given data, address and control messages. */
     static MemorySegment message(Arena arena, MemorySegment data, MemorySegment name, MemorySegment control) {
         MemorySegment vector = arena.allocate(IOVEC);
         vector.set(ADDRESS, 0, data);
@@ -273,13 +274,13 @@ public final class Layouts {
         return message;
     }
 
-    /** Resets the buffer size, which recvmsg(2) overwrites with the size used. */
+    /** Resets a message's buffer sizes, which recvmsg(2) overwrites with the sizes that it has used. */
     static void resetLengths(MemorySegment message, long nameLength, long controlLength) {
         message.set(JAVA_INT, MSG_NAMELEN, (int) nameLength);
         message.set(JAVA_LONG, MSG_CONTROLLEN, controlLength);
     }
 
-    /** How much control data recvmsg(2) wrote. */
+    /** Returns the number of bytes of control data that recvmsg(2) has written. */
     static long controlLength(MemorySegment message) {
         return message.get(JAVA_LONG, MSG_CONTROLLEN);
     }

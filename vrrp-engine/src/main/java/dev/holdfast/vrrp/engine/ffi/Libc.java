@@ -13,9 +13,9 @@ import java.lang.foreign.StructLayout;
 import java.lang.invoke.MethodHandle;
 
 /**
- * System calls, as the C library offers them. Most return what the call returns or, if that is a failure, the
- * negated error number ({@link Errno}), so that the caller decides what is an error.
- * Not thread-safe: the error number goes through one piece of memory of the object.
+ * Bindings for the C library's system calls. Unless documented otherwise, a method returns the call's result, or the
+ * negated {@linkplain Errno error number} on failure. An instance is not thread-safe, because it has a single buffer
+ * for capturing errno.
  */
 public final class Libc {
     private static final Linker LINKER = Linker.nativeLinker();
@@ -23,9 +23,9 @@ public final class Libc {
     private static final long ERRNO_OFFSET = CALL_STATE.byteOffset(MemoryLayout.PathElement.groupElement("errno"));
 
     /**
-     * All calls share three signatures, because the JVM generates code for each, which costs milliseconds and memory at every start. This is safe on
-     * both supported architectures: they pass six integers or pointers in registers, an int is the lower half of a register, and a function ignores
-     * extra arguments.
+     * All functions are linked with one of three signatures, because the JVM generates code for each signature, which
+     * costs time and memory at every start. This is safe on both supported architectures: they pass up to six integers
+     * or pointers in registers, an int is the lower half of a register, and a function ignores extra arguments.
      */
     private static final FunctionDescriptor ON_BUFFERS =
             FunctionDescriptor.of(JAVA_LONG, JAVA_LONG, ADDRESS, JAVA_LONG, JAVA_LONG, ADDRESS, JAVA_LONG);
@@ -34,8 +34,8 @@ public final class Libc {
             FunctionDescriptor.of(JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG, ADDRESS, JAVA_LONG);
 
     /**
-     * Calls made for each packet don't capture errno. Capturing allocates a small object per call, which the C1
-     * compiler does not remove.
+     * The signature for calls that do not capture errno. Capturing allocates a small object for each call, which would
+     * add up in a packet flood.
      */
     private static final FunctionDescriptor WITHOUT_ERRNO =
             FunctionDescriptor.of(JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG);
@@ -68,7 +68,7 @@ public final class Libc {
     private final MemorySegment callState;
     private final MemorySegment intOption;
 
-    /** @param arena lives as long as the object is used, by the threads that use it */
+    /** @param arena must outlive this object, and be accessible to the threads that use it */
     public Libc(Arena arena) {
         this.callState = arena.allocate(CALL_STATE);
         this.intOption = arena.allocate(JAVA_INT);
@@ -83,7 +83,7 @@ public final class Libc {
         return LINKER.downcallHandle(LINKER.defaultLookup().findOrThrow(name), WITHOUT_ERRNO);
     }
 
-    /** Freed memory must not reach the kernel. Checks the segment as the linker would, except for the owner thread. */
+    /** Returns a segment's address, after checking that it has not been freed, as the linker would. */
     private static long address(MemorySegment segment) {
         if (!segment.scope().isAlive()) {
             throw new IllegalStateException("the memory was already freed");
@@ -144,8 +144,8 @@ public final class Libc {
     }
 
     /**
-     * recvmsg(2) with a {@link Layouts#MSGHDR}: the number of bytes received, or -1 without errno. That is usually EAGAIN. Other errors occur once,
-     * and epoll(7) reports any remaining data.
+     * recvmsg(2) with a {@link Layouts#MSGHDR}: the number of bytes received, or -1 without errno. That is usually
+     * EAGAIN. Other errors occur once, and epoll(7) reports any remaining data.
      */
     public static long recvmsg(int fd, MemorySegment message, int flags) {
         try {
@@ -204,7 +204,7 @@ public final class Libc {
         return (int) call(KILL, pid, signal);
     }
 
-    /** geteuid(2): the effective user id of this process. */
+    /** geteuid(2): the effective user ID of this process. */
     public static int geteuid() {
         return (int) call(GETEUID, 0, 0);
     }
@@ -219,7 +219,9 @@ public final class Libc {
         return MemorySegment.ofAddress(call(GETGRNAM, address(name), 0));
     }
 
-    /** Calls a function of up to two arguments. Not for the packet path, where the handle must be a constant. */
+    /**
+     * Calls a function with up to two arguments. Avoid this for frequent calls, which need a constant method handle.
+     */
     private static long call(MethodHandle function, long first, long second) {
         try {
             return (long) function.invokeExact(first, second, 0L, 0L);
@@ -247,7 +249,7 @@ public final class Libc {
         }
     }
 
-    /** Links the functions, or waits for the thread that does. */
+    /** Initializes this class, which links the functions, or waits for the thread that is doing so. */
     public static void load() {
         // The static fields do the work.
     }
@@ -260,7 +262,7 @@ public final class Libc {
         return result >= 0 ? result : -callState.get(JAVA_INT, ERRNO_OFFSET);
     }
 
-    /** A downcall itself throws nothing; what arrives here is wrong use of memory or a failing JVM. */
+    /** Converts a downcall's exception, which can only stem from invalid use of memory or from a JVM error. */
     private static RuntimeException unexpected(Throwable t) {
         return switch (t) {
             case RuntimeException e -> e;

@@ -1,6 +1,6 @@
 package dev.holdfast.vrrp.engine.ffi;
 
-/** Numbers of the kernel's interface that the engine uses; the same on x86-64 and aarch64 (asm-generic headers). */
+/** The constants of the Linux system call interface that the engine uses, which are the same on x86-64 and aarch64. */
 public final class Linux {
     public static final int AF_UNSPEC = 0;
     public static final int AF_UNIX = 1;

@@ -1,10 +1,10 @@
 package dev.holdfast.vrrp.engine.ffi;
 
-/** A system call that was needed has failed. */
+/** Signals that a required system call has failed. */
 public final class SystemCallException extends RuntimeException {
     /**
-     * @param what what could not be done, as the start of a sentence
-     * @param result what {@link Libc} returned
+     * @param what the start of the message, for example "cannot open a raw socket"
+     * @param result the negated error number that {@link Libc} returned
      */
     public SystemCallException(String what, long result) {
         super(what + ": " + Errno.describe(result));

@@ -6,18 +6,18 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.nio.charset.StandardCharsets;
 
-/** Datagrams to Unix sockets, unix(7); the JDK has only stream sockets. */
+/** Sends datagrams to Unix domain sockets, for which the JDK only supports streams; see unix(7). */
 public final class UnixDatagram {
     private static final long SEND_TIMEOUT_MICROS = 1_000_000;
 
     private UnixDatagram() {}
 
     /**
-     * Sends a text as one datagram; waits for a second at most where the receiver's queue is full.
+     * Sends the text as one datagram, and waits for up to a second if the receiver's queue is full.
      *
-     * @param name of the receiver's socket: an absolute path, or {@code @} and a name in the abstract namespace
+     * @param name the receiver's socket: an absolute path, or {@code @} followed by a name in the abstract namespace
      * @throws IllegalArgumentException if it is no such name
-     * @throws SystemCallException if it can't be sent
+     * @throws SystemCallException if it cannot be sent
      */
     public static void send(String name, String text) {
         try (Arena arena = Arena.ofConfined()) {

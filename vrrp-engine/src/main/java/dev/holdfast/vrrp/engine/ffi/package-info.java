@@ -1,5 +1,6 @@
 /**
- * The few system calls that the JDK does not offer, through {@code java.lang.foreign}; no other package links native code.
+ * Bindings for the system calls that the JDK lacks, using {@code java.lang.foreign}. No other package links native
+ * code.
  */
 @NullMarked
 package dev.holdfast.vrrp.engine.ffi;

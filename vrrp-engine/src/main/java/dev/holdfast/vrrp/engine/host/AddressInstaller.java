@@ -14,12 +14,11 @@ import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 
 /**
- * Adds, renews and removes addresses in the kernel for a {@link VipKeeper}. It does not
- * remember what it did; it compares what should be with what is and fixes the difference, so it may be called at any
- * time.
+ * Adds, renews and removes addresses in the kernel for a {@link VipKeeper}. Its methods are idempotent, because they
+ * compare the desired addresses with the actual ones and only apply the difference.
  */
 public final class AddressInstaller {
-    /** The changes of the kernel's table; results are 0 or -errno. */
+    /** The operations on the kernel's address table. Each result is 0 or -errno. */
     public interface AddressTable {
         int add(AddressRequest address);
 
@@ -29,20 +28,14 @@ public final class AddressInstaller {
         int remove(int ifindex, IpAddress address, int prefixLength);
     }
 
-    /** Which interface each address belongs on. */
+    /** Maps VIPs to their interfaces. */
     @FunctionalInterface
     interface Devices {
-        /** The interface; 0 while there is none. */
+        /** Returns the index of the VIP's interface, or 0 if it does not exist. */
         int ifindexOf(VipAddress vip);
     }
 
-    /**
-     * The result of checking the addresses.
-     *
-     * @param added now on the interface and not before
-     * @param removed now off the interface
-     * @param failed what could not be done, with -errno
-     */
+    /** The addresses that an operation has added or removed, and the changes that have failed. */
     record Outcome(List<VipAddress> added, List<HostAddress> removed, List<Failure> failed) {
         boolean isComplete() {
             return failed.isEmpty();
@@ -50,11 +43,9 @@ public final class AddressInstaller {
     }
 
     /**
-     * A change that the kernel dadFailed.
+     * A change that has failed.
      *
-     * @param address which
-     * @param change what was tried
-     * @param result -errno
+     * @param result the negated errno
      */
     record Failure(VipAddress address, Change change, int result) {
         @Override
@@ -63,7 +54,7 @@ public final class AddressInstaller {
         }
     }
 
-    /** What can be done to an address. */
+    /** An operation on an address. */
     enum Change {
         ADD("added"),
         RENEW("renewed"),
@@ -88,8 +79,8 @@ public final class AddressInstaller {
     }
 
     /**
-     * Adds every missing address, and adopts an existing one with any prefix. An address that failed duplicate address
-     * detection, because the previous MASTER had it, is added again.
+     * Adds the missing addresses. An existing address is adopted even if its prefix length differs. One that has failed
+     * duplicate address detection, because the previous MASTER still had it, is removed and added again.
      */
     Outcome acquire(Devices devices, List<VipAddress> addresses, int lifetimeSeconds) {
         List<VipAddress> missing = addresses.stream()
@@ -133,7 +124,7 @@ public final class AddressInstaller {
     }
 
     /**
-     * Renews the lifetime of every existing address that is ours. A DHCP lease is not ours.
+     * Renews the lifetimes of the addresses that Holdfast has added. Others, such as a DHCP lease, are left alone.
      *
      * @param onFailure receives the failures asynchronously
      */
@@ -158,10 +149,10 @@ public final class AddressInstaller {
     }
 
     /**
-     * Removes the addresses from their interfaces. Keeps an address that Holdfast did not add if the instance is the owner (priority 255), or if it
-     * is the only such address of the instance's interface.
+     * Removes the addresses from their interfaces. An address that Holdfast did not add is kept if the instance is the
+     * address owner, or if the host would otherwise have no address on the instance's interface.
      *
-     * @param owner whether the instance owns its addresses
+     * @param owner whether the instance is the address owner (priority 255)
      */
     Outcome release(Devices devices, List<VipAddress> addresses, boolean owner) {
         List<VipAddress> present = addresses.stream()
@@ -173,7 +164,7 @@ public final class AddressInstaller {
         Outcome outcome = empty();
         for (VipAddress vip : present) {
             int ifindex = devices.ifindexOf(vip);
-            // Another device may have only virtual addresses.
+            // It is normal for a separate device or a macvlan to have no addresses besides VIPs.
             boolean elsewhere = vip.options().device().isPresent() || network.isVirtualMac(ifindex);
             for (HostAddress entry : network.find(ifindex, vip.address())) {
                 if (!entry.isManaged() && (owner || (!elsewhere && isOnlyHostAddress(entry)))) {
@@ -195,22 +186,23 @@ public final class AddressInstaller {
     }
 
     /**
-     * Removes addresses that may exist unnoticed; call it before {@link #release}. A renewal puts back an address that
-     * was just removed, and no event reports that.
+     * Removes the VIPs that the cache does not list, in case the kernel has them anyway. That happens when a renewal
+     * restores an address that was just removed, because renewals cause no event. Call this before {@link #release}.
      */
     void releaseUnknown(Devices devices, List<VipAddress> addresses) {
         for (VipAddress vip : addresses) {
             int ifindex = devices.ifindexOf(vip);
             if (ifindex != 0 && !network.has(ifindex, vip.address())) {
-                // Usually the address is not there, and the kernel says so.
+                // The result is ignored, because the address usually does not exist.
                 table.remove(ifindex, vip.address(), vip.prefixLength());
             }
         }
     }
 
     /**
-     * The entry to add, without a prefix route where one exists. For IPv6 the kernel would give the existing route our lifetime, so it would expire
-     * with our address. On a macvlan, a second route would draw traffic away from the parent interface.
+     * Returns the entry to add for a VIP, without a prefix route if the host already has one. For IPv6, the kernel
+     * would apply the VIP's lifetime to the existing route, which would then expire. On a macvlan, a second route would
+     * divert traffic from the parent interface.
      */
     private HostAddress entryFor(int ifindex, VipAddress vip) {
         boolean ipv6 = vip.address().family() == IpFamily.IPV6;
@@ -223,7 +215,7 @@ public final class AddressInstaller {
                 ifindex, vip.address(), vip.prefixLength(), flags, vip.options().scope(), HostAddress.HOLDFAST);
     }
 
-    /** The host's own address, but without duplicate address detection. */
+    /** Returns a copy of one of the host's own addresses with duplicate address detection disabled. */
     private static HostAddress withoutDad(HostAddress dadFailed) {
         return new HostAddress(
                 dadFailed.ifindex(),

@@ -7,9 +7,12 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/** Finds out who removed an address, if possible. */
+/** Identifies the program that has removed a VIP, as far as possible. */
 final class AddressRemovalCause {
-    /** Files in /run that show a running network service. Such services remove addresses that they don't know. */
+    /**
+     * Network management services, by a file in /run that shows that they are running. They tend to remove addresses
+     * that they did not configure.
+     */
     private static final Map<String, String> NETWORK_MANAGERS = new LinkedHashMap<>(Map.of(
             "systemd/netif/state", "systemd-networkd",
             "NetworkManager/devices", "NetworkManager (an unmanaged device or a static address may help)",
@@ -23,9 +26,10 @@ final class AddressRemovalCause {
     }
 
     /**
-     * The text to append after "vanished"; empty if nothing is known.
+     * Returns a clause to append to the message about a missing VIP, or an empty string if nothing is known.
      *
-     * @param port the netlink port that removed it, usually a process id; 0 or less: unknown
+     * @param port the netlink port ID that requested the removal, which is usually a process ID, or at most 0 if it is
+     *     unknown
      */
     String describe(int port) {
         if (port > 0) {

@@ -1,6 +1,6 @@
 package dev.holdfast.vrrp.engine.host;
 
-/** Limits the rate of repairs. Pure; times in nanoseconds. */
+/** Limits how often a VIP is restored, in case another program keeps removing it. All times are in nanoseconds. */
 public final class AddressRepairLimit {
     /** The number of repairs per window that are not delayed. */
     public static final int MAX_UNDELAYED = 5;
@@ -14,12 +14,12 @@ public final class AddressRepairLimit {
     private int repairsInWindow;
     private long nextAt = Long.MIN_VALUE;
 
-    /** When the next repair may be made; a time in the past: at once. */
+    /** Returns the earliest time for the next repair, which may be in the past. */
     long nextAtNanos() {
         return nextAt;
     }
 
-    /** Whether repairs come so often that they have to wait. */
+    /** Returns whether the limit has been reached, so that further repairs are delayed. */
     boolean isExceeded() {
         return repairsInWindow >= MAX_UNDELAYED;
     }

@@ -9,9 +9,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stops the parent interface of a virtual MAC from using the virtual addresses in ARP, and restores its settings after
- * the last virtual MAC is gone. By default Linux uses all addresses of the host in ARP on every link. Neighbors would
- * then learn the parent's MAC for an address on the macvlan.
+ * Changes arp_ignore and arp_announce on the parent interface of a virtual MAC, and restores them when its last virtual
+ * MAC is removed. By default, Linux answers ARP requests for all of the host's addresses on every interface, so
+ * neighbors would learn the parent's MAC address for a VIP on the macvlan.
  */
 public final class ArpSettings {
     private static final Logger LOG = LoggerFactory.getLogger(ArpSettings.class);
@@ -23,7 +23,7 @@ public final class ArpSettings {
      * @param announce arp_announce
      */
     record Values(int ignore, int announce) {
-        /** Raises the settings to the minimum needed; stricter values stay. */
+        /** Returns the settings raised to the required minimum. Stricter values are kept. */
         private Values restricted() {
             return new Values(ignore == 0 ? 1 : ignore, Math.max(announce, 2));
         }
@@ -55,7 +55,7 @@ public final class ArpSettings {
         byInterface.putIfAbsent(ifindex, new Entry(original));
     }
 
-    /** The original settings of an interface. */
+    /** Returns the settings that an interface had before Holdfast changed them. */
     Values original(int ifindex, String interfaceName) {
         Entry entry = byInterface.get(ifindex);
         return entry != null
@@ -63,7 +63,7 @@ public final class ArpSettings {
                 : new Values(Ipv4Conf.ARP_IGNORE.read(interfaceName), Ipv4Conf.ARP_ANNOUNCE.read(interfaceName));
     }
 
-    /** One more virtual MAC on an interface; ends with {@link #release}. */
+    /** Registers a virtual MAC on an interface, and changes the settings if it is the first. */
     void acquire(int ifindex, String interfaceName) {
         Values original = original(ifindex, interfaceName);
         Entry entry = byInterface.computeIfAbsent(ifindex, _ -> new Entry(original));
@@ -73,7 +73,7 @@ public final class ArpSettings {
         }
     }
 
-    /** Removes one virtual MAC; the last one restores the original settings. */
+    /** Unregisters a virtual MAC, and restores the original settings if it was the last. */
     void release(int ifindex) {
         Entry entry = byInterface.get(ifindex);
         if (entry != null) {

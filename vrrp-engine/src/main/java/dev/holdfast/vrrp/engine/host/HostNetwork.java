@@ -14,8 +14,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cache of this host's links and addresses, updated from netlink messages. Does no I/O. {@link #isHostAddress} allocates nothing, because it runs for each
- * datagram.
+ * A cache of this host's network interfaces and addresses, which is updated from netlink messages and performs no I/O.
  */
 public final class HostNetwork {
     private static final int MAX_REMOVERS = 1024;
@@ -23,13 +22,13 @@ public final class HostNetwork {
     private final LinkDebouncer debouncer = new LinkDebouncer();
     private final Map<Integer, Link> links = new HashMap<>();
 
-    /** Who removed an address last, by netlink port. */
+    /** The netlink port ID that last removed each address. */
     private final Map<IpAddress, Integer> removers = new HashMap<>();
 
-    /** In the kernel's order, in which the first address of an interface is its primary one. */
+    /** The addresses in the kernel's order, in which an interface's primary address comes first. */
     private final List<HostAddress> addresses = new ArrayList<>();
 
-    /** Forgets everything, before a dump. */
+    /** Empties the cache before a new dump is loaded. */
     public void clear() {
         links.clear();
         addresses.clear();
@@ -69,7 +68,7 @@ public final class HostNetwork {
         return true;
     }
 
-    /** The link of that name, or null. */
+    /** Returns the link with this name, or null. */
     public @Nullable Link link(String name) {
         for (Link link : links.values()) {
             if (link.name().equals(name)) {
@@ -79,47 +78,48 @@ public final class HostNetwork {
         return null;
     }
 
-    /** What delays the changes of {@link #state}. */
+    /** Returns the debouncer that applies the up and down delays to {@link #state}. */
     public LinkDebouncer debouncer() {
         return debouncer;
     }
 
-    /** Starts and ends the delays of links. */
+    /** Passes the current link states to the debouncer. */
     public void debounce(long now) {
         Map<String, LinkState> actual = new HashMap<>();
         links.values().forEach(link -> actual.put(link.name(), LinkState.of(link)));
         debouncer.update(now, actual);
     }
 
-    /** The state that counts for instances and trackers: the kernel's, after the link's delays. */
+    /** Returns a link's effective state for instances and trackers, with its up and down delays applied. */
     public LinkState state(@Nullable Link link) {
         return link == null ? LinkState.ABSENT : debouncer.state(link.name(), LinkState.of(link));
     }
 
-    /** Every link by its name. */
+    /** Returns the effective state of every link, by name. */
     Map<String, LinkState> linkStates() {
         Map<String, LinkState> states = new HashMap<>();
         links.values().forEach(link -> states.put(link.name(), state(link)));
         return states;
     }
 
-    /** The link of that index, or null. */
+    /** Returns the link with this index, or null. */
     public @Nullable Link link(int ifindex) {
         return links.get(ifindex);
     }
 
-    /** All links. */
     List<Link> links() {
         return List.copyOf(links.values());
     }
 
-    /** The parent of a macvlan; 0 for other links. */
+    /** Returns the index of a macvlan's parent, or 0 for any other link. */
     int parentOf(int ifindex) {
         Link link = links.get(ifindex);
         return link == null || link.macvlan() == null ? 0 : link.macvlan().base();
     }
 
-    /** Whether a link of this host has that MAC. Virtual MACs don't count, because other hosts have them too. */
+    /**
+     * Returns whether a link of this host has that MAC. Virtual MACs do not count, because other hosts have them too.
+     */
     public boolean hasMac(long mac) {
         for (Link link : links.values()) {
             if (link.mac() == mac && !isVirtualMac(link)) {
@@ -129,7 +129,7 @@ public final class HostNetwork {
         return false;
     }
 
-    /** Whether an interface was made for a virtual MAC, so that it has no addresses but virtual ones. */
+    /** Returns whether an interface is the macvlan of a virtual MAC. */
     public boolean isVirtualMac(int ifindex) {
         Link link = links.get(ifindex);
         return link != null && isVirtualMac(link);
@@ -140,12 +140,12 @@ public final class HostNetwork {
                 && VirtualMacAlias.parse(link.macvlan().alias()).isPresent();
     }
 
-    /** The netlink port that removed the address last; 0 if that is not known. */
+    /** Returns the netlink port ID that last removed the address, or 0 if it is unknown. */
     int removerOf(IpAddress address) {
         return removers.getOrDefault(address, 0);
     }
 
-    /** The addresses of one family on an interface, in the kernel's order. */
+    /** Returns an interface's addresses of one family, in the kernel's order. */
     public List<HostAddress> addresses(int ifindex, IpFamily family) {
         return addresses.stream()
                 .filter(entry -> entry.ifindex() == ifindex && entry.address().family() == family)
@@ -157,27 +157,28 @@ public final class HostNetwork {
         return List.copyOf(addresses);
     }
 
-    /** The entries with that address on an interface: none, one, or several that differ in the prefix length. */
+    /** Returns an interface's entries for an address. There can be several with different prefix lengths. */
     public List<HostAddress> find(int ifindex, IpAddress address) {
         return addresses.stream()
                 .filter(entry -> entry.ifindex() == ifindex && entry.address().equals(address))
                 .toList();
     }
 
-    /** Whether an interface has the address, and it has not failed duplicate address detection. */
+    /** Returns whether an interface has the address, and it has not failed duplicate address detection. */
     boolean uses(int ifindex, IpAddress address) {
         return find(ifindex, address).stream().anyMatch(entry -> !entry.isDadFailed());
     }
 
-    /** Whether an interface has the address, with whatever prefix. */
+    /** Returns whether an interface has the address, with any prefix length. */
     public boolean has(int ifindex, IpAddress address) {
         return !find(ifindex, address).isEmpty();
     }
 
     /**
-     * Whether any interface has the address and Holdfast did not add it; {@code high} and {@code low} as in {@link IpAddress}.
+     * Returns whether an address is one of the host's own, as opposed to a VIP that Holdfast has added. This runs for
+     * every packet, so it takes the halves of the {@link IpAddress} and allocates no memory.
      *
-     * @param ifindex the link that is asked about: a link-local address is valid only on its link
+     * @param ifindex the interface to check if the address is link-local. Other addresses match on any interface
      */
     public boolean isHostAddress(int ifindex, IpFamily family, long high, long low) {
         for (int i = 0; i < addresses.size(); i++) {

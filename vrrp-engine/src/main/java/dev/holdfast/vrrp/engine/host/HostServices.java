@@ -8,7 +8,7 @@ public interface HostServices {
     /** Makes system calls. */
     Libc libc();
 
-    /** The current links and addresses. */
+    /** Returns the cache of links and addresses. */
     HostNetwork network();
 
     /** Changes addresses. */
@@ -20,6 +20,6 @@ public interface HostServices {
     /** Reads and changes links. */
     NetlinkClient netlink();
 
-    /** Changes the ARP settings of interfaces below virtual MACs. */
+    /** Changes the ARP settings of the parent interfaces of virtual MACs. */
     ArpSettings arpSettings();
 }

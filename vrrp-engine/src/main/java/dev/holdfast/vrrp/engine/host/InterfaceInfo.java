@@ -4,16 +4,13 @@ import dev.holdfast.vrrp.engine.spec.VipAddress;
 import java.util.List;
 
 /**
- * One of this host's network interfaces, as the kernel has it.
+ * A network interface of this host.
  *
- * @param index its number, 1 or more
- * @param name its name
- * @param up whether it is set up
- * @param carrier whether it has a link
- * @param addresses those on it; virtual ones too
+ * @param index the kernel's interface index
+ * @param up whether the interface is administratively up
+ * @param addresses all addresses on the interface, including VIPs
  */
 public record InterfaceInfo(int index, String name, boolean up, boolean carrier, List<VipAddress> addresses) {
-    /** Copies the list. */
     public InterfaceInfo {
         addresses = List.copyOf(addresses);
     }

@@ -5,7 +5,7 @@ import dev.holdfast.vrrp.engine.status.LinkState;
 import java.util.HashMap;
 import java.util.Map;
 
-/** Reports changed links to the listener. It compares states, so a lost message does no harm. */
+/** Reports changes of link states to the listener. It compares snapshots, so it tolerates lost netlink events. */
 public final class LinkChangeReporter {
     private Map<String, LinkState> reported = Map.of();
 

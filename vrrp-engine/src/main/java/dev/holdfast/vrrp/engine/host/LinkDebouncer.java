@@ -5,9 +5,9 @@ import dev.holdfast.vrrp.engine.status.LinkState;
 import java.util.HashMap;
 import java.util.Map;
 
-/** Holds back changes of links until they have lasted for their {@link LinkDelay}. Pure; times in nanoseconds. */
+/** Delays each change of a link's state until it has lasted for its {@link LinkDelay}. All times are in nanoseconds. */
 public final class LinkDebouncer {
-    /** A link counts as {@code shown} until then, and as {@code actual} afterwards. */
+    /** A link's state is reported as {@code shown} before {@code untilNanos}, and as {@code actual} from then on. */
     private record Change(LinkState actual, LinkState shown, long untilNanos) {
         static Change settled(LinkState state) {
             return new Change(state, state, Long.MAX_VALUE);
@@ -18,12 +18,12 @@ public final class LinkDebouncer {
     private Map<String, LinkDelay> delays = Map.of();
     private long deadlineNanos = Long.MAX_VALUE;
 
-    /** Sets the delays for changes from now on. So a link that is up at the start counts at once. */
+    /** Sets the delays. They only apply to later changes, so a link that is up at startup is usable immediately. */
     public void configure(Map<String, LinkDelay> byName) {
         delays = byName;
     }
 
-    /** Takes the kernel's states of all links. Call it after each change, and at {@link #deadlineNanos}. */
+    /** Updates the actual states of all links. Call this after each change, and at {@link #deadlineNanos}. */
     void update(long now, Map<String, LinkState> actual) {
         links.keySet().retainAll(actual.keySet());
         actual.forEach((name, state) -> {
@@ -41,19 +41,19 @@ public final class LinkDebouncer {
         if (from != LinkState.UP && to == LinkState.UP) {
             return new Change(to, LinkState.COMING_UP, now + delay.up().toNanos());
         }
-        // A link that was set down has lost its routes, so that counts at once.
+        // A link that is administratively down has lost its routes, so that change is never delayed.
         return from == LinkState.UP && to == LinkState.NO_CARRIER
                 ? new Change(to, from, now + delay.down().toNanos())
                 : Change.settled(to);
     }
 
-    /** The state that counts for a link in that actual state. */
+    /** Returns a link's effective state, given its actual state. */
     LinkState state(String name, LinkState actual) {
         Change change = links.get(name);
         return change != null && change.actual() == actual ? change.shown() : actual;
     }
 
-    /** When the next delay ends; {@link Long#MAX_VALUE}: none is running. */
+    /** Returns when the next delay ends, or {@link Long#MAX_VALUE} for never. */
     public long deadlineNanos() {
         return deadlineNanos;
     }

@@ -9,9 +9,9 @@ import java.util.function.IntConsumer;
 import java.util.function.ToIntFunction;
 
 /**
- * Renews address lifetimes on a thread of its own. The kernel changes all network settings under one lock, and others
- * may hold it for seconds: a driver that resets its card, a thousand links that are removed. Advertisements must not wait for
- * that. Use it only on the event loop.
+ * Renews the lifetimes of VIPs on a separate thread, so that a renewal cannot delay an advertisement. All network
+ * configuration changes take the kernel's RTNL lock, which can be held for seconds, for example while a driver resets
+ * its device. Call this class only from the event loop.
  */
 public final class RenewalThread implements AutoCloseable {
     private final ExecutorService thread = Executors.newSingleThreadExecutor(
@@ -19,19 +19,19 @@ public final class RenewalThread implements AutoCloseable {
     private final ToIntFunction<AddressRequest> kernel;
     private CompletableFuture<Void> last = CompletableFuture.completedFuture(null);
 
-    /** @param kernel renews one; 0, or -errno */
+    /** @param kernel renews an address, and returns 0 or -errno */
     public RenewalThread(ToIntFunction<AddressRequest> kernel) {
         this.kernel = kernel;
     }
 
-    /** Queues a renewal; {@code result} receives 0 or -errno on the other thread. */
+    /** Queues a renewal. The {@code result} callback receives 0 or -errno on the renewal thread. */
     public void renew(AddressRequest address, IntConsumer result) {
         last = CompletableFuture.runAsync(() -> result.accept(kernel.applyAsInt(address)), thread);
     }
 
     /**
-     * Waits for all queued renewals. Call it before a removal, because a later renewal would add the address again. The removal waits for the same
-     * kernel lock anyway.
+     * Waits for all queued renewals. Call it before a removal, because a later renewal would add the address again. The
+     * removal waits for the same kernel lock anyway.
      */
     public void await() {
         if (!last.isDone()) {
@@ -39,7 +39,7 @@ public final class RenewalThread implements AutoCloseable {
         }
     }
 
-    /** Schedules the thread like the event loop, because a late renewal loses the address. */
+    /** Turns real-time scheduling on or off, as for the event loop, because a late renewal lets the VIP expire. */
     public void realTime(boolean wanted) {
         thread.execute(() -> RealTimeScheduling.set(wanted));
     }

@@ -11,8 +11,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Sets {@code promote_secondaries} on the interfaces of virtual IPv4 addresses. Without it, the kernel removes all addresses of a subnet with the
- * primary one. So the release or expiry of a primary virtual address would remove the host's own address too. A setting that was already on stays on.
+ * Enables {@code promote_secondaries} on the interfaces of IPv4 VIPs. Without it, the kernel removes all addresses of a
+ * subnet along with the primary one, so releasing a VIP that is primary would also remove the host's own address.
  */
 public final class SecondaryPromotion {
     private final NetlinkClient netlink;
@@ -25,9 +25,9 @@ public final class SecondaryPromotion {
     }
 
     /**
-     * Turns the setting on for a link that an instance uses. Called often, so it checks each link only once.
+     * Enables the setting on an interface that an instance uses. Repeated calls for the same interface are cheap.
      *
-     * @return what went wrong, as text
+     * @return an error message if the setting could not be changed
      */
     Optional<String> acquire(VipKeeper instance, Link link) {
         Set<VipKeeper> instances = instancesByLink.get(link.index());
@@ -47,7 +47,7 @@ public final class SecondaryPromotion {
         return Optional.empty();
     }
 
-    /** Removes an instance; the last one on a link restores the setting. */
+    /** Unregisters an instance, and restores the setting on the interfaces that no other instance uses. */
     void release(VipKeeper instance) {
         instancesByLink.entrySet().removeIf(entry -> {
             boolean last = entry.getValue().remove(instance) && entry.getValue().isEmpty();

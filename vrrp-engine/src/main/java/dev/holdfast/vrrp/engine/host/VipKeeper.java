@@ -15,8 +15,8 @@ import java.util.function.IntSupplier;
 import java.util.stream.Collectors;
 
 /**
- * The addresses of one instance, on their interfaces if and only if it is MASTER. Failures are reported and retried.
- * They have a {@link VipLifetime}.
+ * Keeps an instance's VIPs on their interfaces while the instance is MASTER, and off them otherwise. It reports and
+ * retries failed changes, and renews the {@linkplain VipLifetime lifetimes} of the VIPs.
  */
 public final class VipKeeper implements AddressInstaller.Devices {
     private static final long RETRY_NANOS = 1_000_000_000;
@@ -34,10 +34,10 @@ public final class VipKeeper implements AddressInstaller.Devices {
     /** Whether the last renewal came after the addresses had expired. */
     private boolean renewedLate;
 
-    /** The MACs of their interfaces, as announced to the neighbors. */
+    /** The MAC addresses of the VIPs' interfaces, as last announced to the neighbors. */
     private List<Long> macs = List.of();
 
-    /** The link that they were last added to. They are still there if it was renamed. */
+    /** The interface to which the VIPs were last added. If it is renamed, they must still be removed from it. */
     private int lastIfindex;
 
     /** Uses {@code defaultIfindex} for addresses that name no other device. */
@@ -53,17 +53,17 @@ public final class VipKeeper implements AddressInstaller.Devices {
         return spec.allAddresses().distinct().toList();
     }
 
-    /** Advertised and excluded ones, in the order of the configuration. */
+    /** Returns the advertised and the excluded VIPs, in the order of the configuration. */
     public List<VipAddress> all() {
         return all;
     }
 
-    /** Those that are on their interfaces now. */
+    /** Returns the VIPs that are currently on their interfaces. */
     public List<VipAddress> held() {
         return all.stream().filter(this::has).toList();
     }
 
-    /** Whether an address is on its interface. */
+    /** Returns whether an address is on its interface. */
     private boolean has(VipAddress vip) {
         int ifindex = ifindexOf(vip);
         return ifindex != 0 && services.network().has(ifindex, vip.address());
@@ -78,12 +78,12 @@ public final class VipKeeper implements AddressInstaller.Devices {
         return link == null ? 0 : link.index();
     }
 
-    /** When {@link #repair} must run again; {@link Long#MAX_VALUE}: never. */
+    /** Returns when {@link #repair} must run again, or {@link Long#MAX_VALUE} for never. */
     public long retryAtNanos() {
         return retryAtNanos;
     }
 
-    /** When {@link #renew} is due; {@link Long#MAX_VALUE}: never. */
+    /** Returns when {@link #renew} is due, or {@link Long#MAX_VALUE} for never. */
     public long renewAtNanos() {
         return lifetime.renewAtNanos();
     }
@@ -94,7 +94,7 @@ public final class VipKeeper implements AddressInstaller.Devices {
         release(now, all.stream().filter(vip -> !kept.contains(vip)).toList());
     }
 
-    /** Applies a new spec. Whatever it no longer contains is already released. */
+    /** Applies a new spec. Call {@link #releaseRemoved} first. */
     public void configure(InstanceSpec changed) {
         if (!changed.promoteSecondaries()) {
             services.promotion().release(this);
@@ -116,7 +116,7 @@ public final class VipKeeper implements AddressInstaller.Devices {
         lifetime.renewed(now, spec);
     }
 
-    /** Renews the lifetimes; only for a MASTER. */
+    /** Renews the lifetimes. Only a MASTER may call this, because a renewal also adds a missing VIP. */
     public void renew(long now) {
         renewedLate = lifetime.hasExpired(now, spec);
         if (renewedLate) {
@@ -145,7 +145,7 @@ public final class VipKeeper implements AddressInstaller.Devices {
         release(now, all);
     }
 
-    /** Stops repairs until the release. */
+    /** Cancels a pending retry of {@link #repair}. */
     public void suspendRepairs() {
         retryAtNanos = Long.MAX_VALUE;
     }
@@ -166,9 +166,9 @@ public final class VipKeeper implements AddressInstaller.Devices {
     }
 
     /**
-     * Repairs changes that others made to the addresses, and retries failed changes.
+     * Reverts the changes that other programs have made to the VIPs, and retries failed changes.
      *
-     * @return whether an address was put back, or is at another MAC now, so that it must be announced
+     * @return whether the VIPs must be announced, because one was restored or its MAC address has changed
      */
     public boolean repair(long now, boolean master) {
         retryAtNanos = Long.MAX_VALUE;
@@ -225,7 +225,7 @@ public final class VipKeeper implements AddressInstaller.Devices {
     private void reportRestored(long now, List<VipAddress> added) {
         int port = services.network().removerOf(added.getFirst().address());
         if (renewedLate && port == 0) {
-            // The kernel's event about the expiry came after the renewal that reported it.
+            // The address has expired, which the late renewal has already reported.
             return;
         }
         errorLog.report(
@@ -254,12 +254,12 @@ public final class VipKeeper implements AddressInstaller.Devices {
                 .toList();
     }
 
-    /** The names of the interfaces that addresses belong on. */
+    /** Returns the names of the VIPs' interfaces, separated by commas. */
     private String devices(List<VipAddress> addresses) {
         return addresses.stream().map(spec::deviceOf).distinct().collect(Collectors.joining(", "));
     }
 
-    /** Whether this host owns one of the addresses, which then stays here whoever is MASTER. */
+    /** Returns whether one of the VIPs is this host's own address, which stays here regardless of who is MASTER. */
     public boolean includesOwnAddress() {
         return isOwner()
                 && all.stream()

@@ -5,8 +5,8 @@ import dev.holdfast.vrrp.fsm.RouterSettings;
 import dev.holdfast.vrrp.fsm.TimerMath;
 
 /**
- * When the addresses of an instance must be renewed. They have a lifetime, so that the kernel removes them from a host
- * whose agent was killed, stopped or hangs.
+ * Tracks when an instance's VIPs must be renewed. The VIPs have a limited lifetime, so that the kernel removes them if
+ * the agent is killed or hangs.
  */
 final class VipLifetime {
     private long renewAtNanos = Long.MAX_VALUE;
@@ -21,7 +21,7 @@ final class VipLifetime {
         renewAtNanos = Long.MAX_VALUE;
     }
 
-    /** {@link Long#MAX_VALUE}: never. */
+    /** Returns when the next renewal is due, or {@link Long#MAX_VALUE} if there is none. */
     long renewAtNanos() {
         return renewAtNanos;
     }
@@ -36,8 +36,9 @@ final class VipLifetime {
     }
 
     /**
-     * Renews after a third of the lifetime. With fast advertisements it waits longer, up to two thirds, as long as three Master_Down_Intervals remain. A
-     * MASTER that is late by one has lost its role anyway.
+     * Returns the time between renewals, which is normally a third of the lifetime. With short advertisement intervals
+     * it grows to as much as two thirds, as long as that leaves a margin of three Master_Down_Intervals. A MASTER that
+     * stalls for even one of them has been replaced anyway.
      */
     private static long renewAfterNanos(InstanceSpec spec) {
         long lifetimeNanos = spec.vipLifetime().toNanos();

@@ -25,15 +25,18 @@ import org.slf4j.LoggerFactory;
  * The macvlan that carries an instance's virtual MAC. It exists as long as the instance and its interface do. It is up
  * only while the instance is MASTER, so a BACKUP neither answers for the MAC nor makes a switch learn the wrong port.
  *
- * <p>Advertisements are received on the parent interface. This needs bridge mode: a private macvlan consumes all multicast
- * from hosts with the same MAC, including the advertisements of another MASTER.
+ * <p>Advertisements are received on the parent interface. This needs bridge mode: a private macvlan consumes all
+ * multicast from hosts with the same MAC, including the advertisements of another MASTER.
  */
 public final class VirtualMacLink {
     private static final Logger LOG = LoggerFactory.getLogger(VirtualMacLink.class);
     private static final Path IPV4 = Path.of("/proc/sys/net/ipv4/conf");
     private static final Path IPV6 = Path.of("/proc/sys/net/ipv6/conf");
 
-    /** rp_filter is loose, because packets arrive on the macvlan but the route back uses the parent interface. */
+    /**
+     * The macvlan's IPv4 settings. Reverse path filtering must be loose, because packets arrive on the macvlan while
+     * the return route uses the parent interface.
+     */
     private static final Map<Ipv4Conf, Integer> IPV4_SETTINGS =
             Map.of(Ipv4Conf.ARP_IGNORE, 1, Ipv4Conf.RP_FILTER, 2, Ipv4Conf.PROMOTE_SECONDARIES, 1);
 
@@ -49,7 +52,7 @@ public final class VirtualMacLink {
     private @Nullable String configureError;
     private boolean ipv6;
 
-    /** Does not create the macvlan yet. */
+    /** Creates the object, but not yet the macvlan; see {@link #updateLink}. */
     public VirtualMacLink(HostServices services, VirtualMac virtual) {
         this.services = services;
         this.netlink = services.netlink();
@@ -61,17 +64,17 @@ public final class VirtualMacLink {
         return virtual.interfaceName();
     }
 
-    /** The macvlan; 0 while there is none. */
+    /** Returns the macvlan's interface index, or 0 if it does not exist. */
     public int ifindex() {
         return ifindex;
     }
 
-    /** The socket for sending advertisements; null while there is none, or if they use the parent interface. */
+    /** Returns the socket for advertisements, or null if it is not open or the parent interface is used instead. */
     public @Nullable RawSocket socket() {
         return socket;
     }
 
-    /** Why the macvlan is missing or unusable, or null. */
+    /** Returns why the macvlan is missing or unusable, or null if it works. */
     public @Nullable String fault() {
         return fault != null ? fault : configureError;
     }
@@ -92,14 +95,17 @@ public final class VirtualMacLink {
         if (index != ifindex) {
             ifindex = index;
             configure(spec);
-            // A killed run left it up. The instance sets it up again as MASTER.
+            // A killed agent may have left the macvlan up. It is brought up again when the instance becomes MASTER.
             bringDown();
         } else if (configureError != null || ipv6 != hasFamily(spec, IpFamily.IPV6) || hasStrictReversePathFilter()) {
             configure(spec);
         }
     }
 
-    /** On RHEL, udev applies the host's sysctl files to each new link, just after it was configured here. No client then reaches the addresses. */
+    /**
+     * Returns whether rp_filter has been changed from loose, which makes the VIPs unreachable. On RHEL, udev applies
+     * the host's sysctl files to each new interface, just after Holdfast has configured it.
+     */
     private boolean hasStrictReversePathFilter() {
         try {
             return !Files.readString(IPV4.resolve(virtual.interfaceName()).resolve("rp_filter"))
@@ -132,7 +138,9 @@ public final class VirtualMacLink {
         return Optional.ofNullable(link.macvlan()).map(Link.Macvlan::alias).flatMap(VirtualMacAlias::parse);
     }
 
-    /** Whether an existing link can be used. It has no alias if its creator was killed before it could set one. */
+    /**
+     * Returns whether an existing link can be used. It has no alias if its creator was killed before it could set one.
+     */
     private boolean isReusable(Link link, Link base) {
         Link.Macvlan macvlan = link.macvlan();
         // A macvlan on top of a macvlan gets the same parent.
@@ -164,7 +172,7 @@ public final class VirtualMacLink {
         return created;
     }
 
-    /** The parent interface must not answer ARP for addresses on the macvlan. */
+    /** Stops the parent interface from answering ARP requests for the addresses on the macvlan. */
     private void restrictParentArp(Link link, Link base, InstanceSpec spec) {
         int before = arpParentIfindex;
         arpParentIfindex = hasFamily(spec, IpFamily.IPV4) ? base.index() : 0;
@@ -217,7 +225,9 @@ public final class VirtualMacLink {
         }
     }
 
-    /** Enables IPv6 without automatic addresses, whether from the MAC or from routers. */
+    /**
+     * Enables IPv6, without a generated link-local address and without autoconfiguration from router advertisements.
+     */
     private void enableIpv6() {
         int result = netlink.setNoGeneratedAddress(ifindex);
         boolean enabled = writeIpv6("disable_ipv6", 0);
@@ -244,7 +254,7 @@ public final class VirtualMacLink {
         }
     }
 
-    /** An instance of the one family may hold excluded addresses of the other. */
+    /** Returns whether the instance uses an address family. Its excluded addresses may be in the other one. */
     private static boolean hasFamily(InstanceSpec spec, IpFamily family) {
         return spec.family() == family
                 || spec.excludedAddresses().stream()
@@ -252,7 +262,7 @@ public final class VirtualMacLink {
     }
 
     /**
-     * Sets the macvlan up for a MASTER.
+     * Brings the macvlan up, which only a MASTER may do.
      *
      * @return 0, or -errno
      */
@@ -260,7 +270,7 @@ public final class VirtualMacLink {
         return isUp || ifindex == 0 ? 0 : setUp(true);
     }
 
-    /** Sets the macvlan down. */
+    /** Brings the macvlan down. */
     public void bringDown() {
         if (isUp && ifindex != 0) {
             setUp(false);
@@ -343,9 +353,10 @@ public final class VirtualMacLink {
     }
 
     /**
-     * The alias of a virtual MAC's link ({@code ip link show}). It tells a later run what a killed one left behind, and the parent's old settings.
+     * The interface alias of a macvlan, which {@code ip link show} displays. It lets a later agent recognize what a
+     * killed one has left behind, and restore the parent interface's settings.
      *
-     * @param process the id of the process that created the link
+     * @param process the ID of the process that created the macvlan
      * @param before the parent's original settings; empty if they were not changed
      * @param instance the instance's name
      */
@@ -353,7 +364,7 @@ public final class VirtualMacLink {
         private static final Pattern FORM =
                 Pattern.compile("holdfast process (\\d{1,10})(?: arp_ignore (\\d) arp_announce (\\d))? instance (.*)");
 
-        /** Reads an alias; empty if it is none of ours. */
+        /** Parses an alias, or returns empty if Holdfast did not write it. */
         static Optional<VirtualMacAlias> parse(String alias) {
             Matcher parts = FORM.matcher(alias);
             if (!parts.matches()) {
@@ -364,7 +375,10 @@ public final class VirtualMacLink {
             return Optional.of(new VirtualMacAlias(Long.parseLong(parts.group(1)), before, parts.group(4)));
         }
 
-        /** Whether its creator is another process that still runs. It must be Java: process 1 of a container is another program on the host. */
+        /**
+         * Returns whether another agent that is still running has created the macvlan. The process must be a JVM,
+         * because a process ID from a container, such as 1, belongs to an unrelated program on the host.
+         */
         boolean belongsToOtherProcess() {
             return process != ProcessHandle.current().pid()
                     && ProcessHandle.of(process)

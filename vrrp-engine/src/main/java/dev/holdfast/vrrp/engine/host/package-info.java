@@ -1,4 +1,4 @@
-/** This host's links, addresses and virtual MACs. */
+/** Tracks this host's network interfaces, and manages the VIPs and virtual MACs on them. */
 @NullMarked
 package dev.holdfast.vrrp.engine.host;
 

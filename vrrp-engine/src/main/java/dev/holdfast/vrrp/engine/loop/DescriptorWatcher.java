@@ -1,12 +1,12 @@
 package dev.holdfast.vrrp.engine.loop;
 
-/** Watches descriptors for input. */
+/** Watches file descriptors for input. */
 @FunctionalInterface
 public interface DescriptorWatcher {
-    /** A descriptor that is watched. */
+    /** The registration of a file descriptor. */
     @FunctionalInterface
     interface Watch {
-        /** Stops watching; before the descriptor is closed. */
+        /** Stops watching. Call this before you close the descriptor. */
         void end();
     }
 

@@ -6,11 +6,11 @@ import java.time.InstantSource;
 import java.util.function.LongSupplier;
 
 /**
- * When something happened, for display. The wall clock may be set afterwards: a host without a clock chip boots in the
- * past, until it hears from a time server.
+ * The time of an event, for display. It remains correct if the wall clock is set later, as happens on a host without a
+ * real-time clock once it reaches a time server.
  */
 public final class EventTime {
-    /** Smaller differences come from reading two clocks. Ignoring them keeps the reported time stable. */
+    /** Smaller differences are jitter from reading two clocks. Ignoring them keeps the reported time stable. */
     private static final Duration MIN_CLOCK_STEP = Duration.ofSeconds(1);
 
     private final InstantSource wall;
@@ -25,12 +25,12 @@ public final class EventTime {
         this.reported = wall.instant();
     }
 
-    /** The current moment. */
+    /** Returns the time of an event that is happening now. */
     public static EventTime now() {
         return new EventTime(InstantSource.system(), EngineLoop::now);
     }
 
-    /** By the wall clock as it is set now. */
+    /** Returns the event's time according to the current setting of the wall clock. */
     public Instant onWallClock() {
         Instant exact = wall.instant().minusNanos(monotonic.getAsLong() - nanos);
         // Not Duration.abs(): it initializes BigDecimal, which stalled the event loop for up to 70 ms.

@@ -1,11 +1,11 @@
 package dev.holdfast.vrrp.engine.loop;
 
 /**
- * Detects a packet flood on a socket and makes the kernel drop the packets for a moment, which costs much less than
- * reading them. Lasting traffic is still seen between the pauses. Use it only on the event loop.
+ * Detects a packet flood on a socket, and makes the kernel drop the packets for two seconds, which costs much less CPU
+ * time than reading them. Legitimate packets are still received between these pauses. Use it only on the event loop.
  */
 public final class FloodLimiter {
-    /** Several times what 255 instances announce at a failover. */
+    /** The packet rate that counts as a flood. It is several times what 255 instances announce in a failover. */
     public static final int MAX_PER_SECOND = 4096;
 
     static final long BLOCK_NANOS = 2_000_000_000L;

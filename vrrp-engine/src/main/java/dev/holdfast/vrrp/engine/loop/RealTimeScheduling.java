@@ -14,14 +14,14 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Sets the scheduling policy of the calling thread and of the garbage collector's threads, which the caller waits for in
- * every pause. On a busy host, a collection of a few milliseconds took up to 290 ms, because the collector waited for a
- * CPU.
+ * Sets the scheduling policy of the calling thread, and of the garbage collector's threads. The latter matter because
+ * every thread waits for them during a pause: on a busy host, a collection that needs a few milliseconds took up to 290
+ * ms.
  */
 public final class RealTimeScheduling {
     /**
-     * The lowest real-time priority: above all normal threads, below the kernel's real-time threads. The kernel throttles a runaway loop
-     * (sched_rt_runtime_us).
+     * The lowest real-time priority: above all normal threads, below the kernel's real-time threads. The kernel
+     * throttles a runaway loop (sched_rt_runtime_us).
      */
     private static final int PRIORITY = 1;
 
@@ -36,13 +36,13 @@ public final class RealTimeScheduling {
     /**
      * Makes the calling thread real-time (SCHED_RR) or normal. Its child threads and processes are always normal.
      *
-     * @return why the kernel refused, as text; empty if it did not
+     * @return why the kernel rejected, as text; empty if it did not
      */
     public static Optional<String> set(boolean realTime) {
         return set(CALLING_THREAD, "the event loop", realTime);
     }
 
-    /** Like {@link #set(boolean)}, for the collector's threads. Reads files, so don't call it on an event loop. */
+    /** Like {@link #set(boolean)}, for the collector's threads. Reads files, so do not call it on an event loop. */
     public static Optional<String> setCollector(boolean realTime) {
         return collectorThreadIds().stream()
                 .flatMap(thread -> set(thread, "the garbage collector", realTime).stream())

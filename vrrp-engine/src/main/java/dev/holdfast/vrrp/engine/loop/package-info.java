@@ -1,4 +1,4 @@
-/** The event loop, its clock and its deadlines. */
+/** The engine's event loop, with its clock, timers and scheduling policy. */
 @NullMarked
 package dev.holdfast.vrrp.engine.loop;
 

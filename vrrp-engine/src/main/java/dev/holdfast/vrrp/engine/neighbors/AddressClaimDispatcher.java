@@ -50,7 +50,7 @@ public final class AddressClaimDispatcher {
                     .toList();
         }
 
-        /** If the kernel refuses the filter, continue with the old one. */
+        /** Updates the socket's filter. If that fails, the old filter remains until the next retry. */
         private void listenFor(List<IpAddress> addresses) {
             AddressClaimSocket open = listener;
             if (open != null) {
@@ -98,7 +98,7 @@ public final class AddressClaimDispatcher {
         }
     }
 
-    /** Opens no sockets; {@link #updateLink} does. */
+    /** Creates a dispatcher that has no sockets until {@link #updateLink} is called. */
     public AddressClaimDispatcher(NeighborServices services, String interfaceName) {
         this.services = services;
         this.interfaceName = interfaceName;
@@ -122,7 +122,10 @@ public final class AddressClaimDispatcher {
         changed = true;
     }
 
-    /** Opens, keeps or reopens the sockets and updates their filters. VRRP also works without them. */
+    /**
+     * Opens or closes the sockets to match the link, and updates their filters. A failure is reported, but does not
+     * stop VRRP.
+     */
     public void updateLink(@Nullable Link link) {
         int index = link == null ? 0 : link.index();
         if (index != ifindex) {
@@ -149,7 +152,7 @@ public final class AddressClaimDispatcher {
         }
     }
 
-    /** Whether the last {@link #updateLink} got its sockets, if it wanted any. */
+    /** Returns whether the last {@link #updateLink} succeeded. */
     public boolean isComplete() {
         return lastError == null;
     }
@@ -161,10 +164,10 @@ public final class AddressClaimDispatcher {
 
     /** An instance, as the dispatcher sees it. */
     public interface ClaimReceiver {
-        /** The current configuration. */
+        /** Returns the current configuration. */
         InstanceSpec spec();
 
-        /** Its virtual addresses, including the excluded ones. */
+        /** Returns the instance's VIPs, including the excluded ones. */
         List<VipAddress> addresses();
 
         /** Handles another host's claim to an address, by ARP or neighbor discovery. */

@@ -15,12 +15,12 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * Receives other hosts' claims to given addresses of one family on one interface. The kernel drops everything else, so a busy link costs nothing. Use
- * it only on the thread that opened it.
+ * Receives other hosts' claims to a set of addresses, for one address family on one interface. A socket filter drops
+ * all other traffic in the kernel. Use it only on the thread that opened it.
  */
 public abstract sealed class AddressClaimSocket implements AutoCloseable
         permits ArpListener, NeighborAdvertisementListener {
-    /** The most packets read per turn. */
+    /** The maximum number of packets to read at a time, so that a flood cannot delay the timers. */
     private static final int BATCH = 64;
 
     final Libc libc;
@@ -52,15 +52,15 @@ public abstract sealed class AddressClaimSocket implements AutoCloseable
     /** Listens only for claims to these addresses, which must be of its family. */
     public abstract void listenFor(Collection<IpAddress> addresses);
 
-    /** The claim in a received packet, if it has one. */
+    /** Extracts the claim from a received packet, if it contains one. */
     abstract Optional<AddressClaim> parse(ByteBuffer packet);
 
-    /** The descriptor to watch for input. */
+    /** Returns the descriptor to watch for input. */
     public final int fd() {
         return fd;
     }
 
-    /** Delivers the claims that are waiting, up to a batch. */
+    /** Passes the queued claims to the consumer, up to {@value #BATCH}. */
     public final void drain(Consumer<AddressClaim> out) {
         for (int i = 0; i < BATCH; i++) {
             long received = libc.recv(fd, buffer, 0);

@@ -10,14 +10,15 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Evaluates other hosts' claims to a MASTER's addresses (RFC 5227 section 2.4). One claim proves nothing, because two hosts claim them briefly in a
- * failover. A conflict starts when the claims last longer than an election, and ends after three unanswered probes. Pure; times in nanoseconds.
+ * Decides when another host's claims to a MASTER's VIPs amount to a conflict (RFC 5227 section 2.4). A single claim
+ * proves nothing, because two hosts briefly claim a VIP during a failover. A conflict begins when the claims last
+ * longer than an election, and ends after three unanswered probes. All times are in nanoseconds.
  */
 final class AddressConflictDetector {
-    /** The interval between probes for another holder. */
+    /** The interval between probes. */
     static final long PROBE_NANOS = 3_000_000_000L;
 
-    /** After this time without an answer to the probes, the other holder counts as gone. */
+    /** How long the other host must be silent for a conflict to end. */
     static final long QUIET_NANOS = 3 * PROBE_NANOS + PROBE_NANOS / 2;
 
     /** How long the answer to a probe may take. */
@@ -26,7 +27,7 @@ final class AddressConflictDetector {
     /** Two routers that hear each other agree on the MASTER within this many advertisement intervals. */
     private static final int SETTLING_ADVERTISEMENTS = 3;
 
-    /** The minimum time, because in a handover both hosts answer for a moment. */
+    /** The minimum duration of a conflict, because both hosts briefly respond during a handover. */
     private static final long SETTLING_NANOS = 1_000_000_000L;
 
     /** The maximum number of hosts reported per conflict, as a limit against forged MACs. */
@@ -51,10 +52,10 @@ final class AddressConflictDetector {
     private long count;
 
     /**
-     * Another host claimed an address.
+     * Records another host's claim to a VIP.
      *
-     * @param mac its Ethernet address in the lower 48 bits
-     * @param macText the Ethernet address as text
+     * @param mac the other host's MAC address, in the lower 48 bits
+     * @param macText the same address as text
      * @param intervalNanos the instance's advertisement interval
      * @return the conflict, if it is new and should be reported
      */
@@ -79,13 +80,13 @@ final class AddressConflictDetector {
         return known.reports <= MAX_REPORTS ? conflict : null;
     }
 
-    /** Whether a claim to the address has been heard recently. */
+    /** Returns whether a claim to the address has been heard recently. */
     boolean isClaimed(long now, IpAddress address) {
         Claims known = claims.get(address);
         return known != null && now - known.lastNanos <= QUIET_NANOS;
     }
 
-    /** Whether there is a conflict, and the other host has answered the last probe. */
+    /** Returns whether there is a conflict, and the other host has answered the last probe. */
     boolean hasActiveConflict(long now) {
         for (Claims known : claims.values()) {
             if (known.conflict != null && now - known.lastNanos <= PROBE_NANOS + ANSWER_NANOS) {
@@ -95,7 +96,7 @@ final class AddressConflictDetector {
         return false;
     }
 
-    /** The conflicts that have ended since the last call. */
+    /** Removes and returns the conflicts that have ended. */
     List<VipConflict> ended(long now) {
         List<VipConflict> over = new ArrayList<>();
         claims.values().removeIf(known -> {
@@ -115,7 +116,7 @@ final class AddressConflictDetector {
         return over;
     }
 
-    /** The current conflicts. */
+    /** Returns the current conflicts. */
     List<VipConflict> current() {
         List<VipConflict> current = new ArrayList<>();
         for (Claims known : claims.values()) {
@@ -127,7 +128,7 @@ final class AddressConflictDetector {
         return current;
     }
 
-    /** How many were found so far. */
+    /** Returns the total number of conflicts. */
     long count() {
         return count;
     }

@@ -11,7 +11,7 @@ import dev.holdfast.vrrp.wire.AddressClaim;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Probes for other holders of a MASTER's addresses and reports them. */
+/** Periodically probes whether another host is using one of a MASTER's VIPs, and reports conflicts to the listener. */
 public final class AddressConflictProbe {
     private final NeighborServices services;
     private final AddressConflictDetector detector = new AddressConflictDetector();
@@ -22,7 +22,7 @@ public final class AddressConflictProbe {
         this.services = services;
     }
 
-    /** When {@link #probe} is due; {@link Long#MAX_VALUE}: never. */
+    /** Returns when {@link #probe} is due, or {@link Long#MAX_VALUE} for never. */
     public long probeAtNanos() {
         return probeAtNanos;
     }
@@ -69,7 +69,10 @@ public final class AddressConflictProbe {
         return !ended.isEmpty();
     }
 
-    /** The source address for solicitations; not a virtual one, so that the answer reaches this host. */
+    /**
+     * Returns a source address for neighbor solicitations. It must not be a VIP, or the other host would not send its
+     * response here.
+     */
     private @Nullable IpAddress linkLocal(Link link) {
         for (HostAddress entry : services.network().addresses(link.index(), IpFamily.IPV6)) {
             IpAddress address = entry.address();
@@ -83,10 +86,10 @@ public final class AddressConflictProbe {
     }
 
     /**
-     * Somebody claims one of the addresses.
+     * Handles another host's claim to one of the VIPs.
      *
-     * @return whether to defend the address (RFC 5227 section 2.4). Only the first claim after a pause is answered,
-     *     because an endless exchange would harm the neighbors more
+     * @return whether to defend the VIP by announcing it (RFC 5227 section 2.4). Only the first claim after a pause is
+     *     answered, because an endless exchange of announcements would disrupt the neighbors more
      */
     public boolean claimReceived(long now, InstanceSpec spec, AddressClaim claim) {
         IpAddress address = claim.address();
@@ -104,17 +107,17 @@ public final class AddressConflictProbe {
         return first;
     }
 
-    /** Whether there is a conflict now. */
+    /** Returns whether there is a conflict in which the other host has answered the last probe. */
     public boolean hasActiveConflict(long now) {
         return detector.hasActiveConflict(now);
     }
 
-    /** The current conflicts. */
+    /** Returns the current conflicts. */
     public List<VipConflict> current() {
         return detector.current();
     }
 
-    /** How many conflicts were found so far. */
+    /** Returns the total number of conflicts. */
     public long totalCount() {
         return detector.count();
     }

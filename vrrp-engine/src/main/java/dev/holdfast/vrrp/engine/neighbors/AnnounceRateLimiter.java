@@ -10,16 +10,16 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends the announcements of all instances within the host's rate limit and the interfaces' intervals. Waiting
- * announcements keep their order, but new ones go before repetitions. None is dropped.
+ * Applies the host-wide rate limit, and each interface's minimum interval, to the announcements of all instances. An
+ * announcement that exceeds a limit is queued and never dropped. Initial announcements are sent before repetitions.
  */
 public final class AnnounceRateLimiter {
-    /** The smallest limit: one gratuitous ARP is two frames, and half of the limit goes at once. */
+    /** The lowest limit. Half of it is available as a burst, which must fit a gratuitous ARP of two frames. */
     public static final int MIN_PER_SECOND = 10;
 
     public static final int MAX_PER_SECOND = 100_000;
 
-    /** Enough for 250 IPv4 addresses at once, and far below the rate limits of switches. */
+    /** The default limit, which allows a burst for 250 IPv4 addresses, and is far below the rate limits of switches. */
     public static final int DEFAULT_PER_SECOND = 1000;
 
     /** Sends announcements. The methods return the number of frames, or 0 if the announcement is out of date. */
@@ -27,16 +27,16 @@ public final class AnnounceRateLimiter {
         /** Announces an address. */
         int send(VipAddress vip);
 
-        /** Announces an address after a wait, during which the state may have changed. */
+        /** Announces an address that has been queued, unless the instance is no longer MASTER. */
         int sendQueued(VipAddress vip);
     }
 
-    /** One address to be announced for one instance. */
+    /** An announcement of one VIP, and the minimum time until the next one on its interface. */
     record Announcement(Sender sender, VipAddress vip, long intervalNanos) {}
 
     private record QueueKey(String interfaceName, IpFamily family) {}
 
-    /** Gratuitous ARP, or neighbor advertisements, on one interface. */
+    /** The queued announcements of one address family on one interface. */
     private static final class InterfaceQueue {
         private final ArrayDeque<Announcement> initial = new ArrayDeque<>();
         private final ArrayDeque<Announcement> repetitions = new ArrayDeque<>();
@@ -48,8 +48,8 @@ public final class AnnounceRateLimiter {
     }
 
     /**
-     * Refreshes never end, so they are spread out. Hundreds of addresses would otherwise load every host on the
-     * segment.
+     * The time that is reserved for refreshing one address. Refreshes repeat indefinitely, so hundreds of addresses
+     * would otherwise put a constant load on every host in the network.
      */
     private static final long REFRESH_NANOS = 20_000_000;
 
@@ -73,7 +73,9 @@ public final class AnnounceRateLimiter {
         timer.update();
     }
 
-    /** Announces at once if the limits allow it, else queues. Call it during a turn of an instance that is MASTER. */
+    /**
+     * Sends an announcement immediately if the limits allow it, and otherwise queues it. Only a MASTER may call this.
+     */
     void announce(long now, boolean initial, String interfaceName, Announcement announcement) {
         InterfaceQueue queue = queues.computeIfAbsent(
                 new QueueKey(interfaceName, announcement.vip().address().family()), _ -> new InterfaceQueue());
@@ -92,9 +94,9 @@ public final class AnnounceRateLimiter {
      * @return now, or a time after earlier reservations
      */
     long reserveRefresh(long now, int addresses) {
-        long turn = Math.max(now, refreshedUntilNanos);
-        refreshedUntilNanos = turn + addresses * REFRESH_NANOS;
-        return turn;
+        long reservedAt = Math.max(now, refreshedUntilNanos);
+        refreshedUntilNanos = reservedAt + addresses * REFRESH_NANOS;
+        return reservedAt;
     }
 
     private void sent(long now, InterfaceQueue queue, Announcement announcement, int frames) {
@@ -112,7 +114,7 @@ public final class AnnounceRateLimiter {
         }
     }
 
-    /** Whether an instance has queued announcements. */
+    /** Returns whether an instance has queued announcements. */
     boolean hasQueued(Sender sender) {
         return queues.values().stream()
                 .anyMatch(queue -> contains(queue.initial, sender) || contains(queue.repetitions, sender));
@@ -157,8 +159,8 @@ public final class AnnounceRateLimiter {
     }
 
     /**
-     * A token bucket that limits frames per second. Half of the limit may go at once, and refills evenly within a second.
-     * Pure; times in nanoseconds.
+     * A token bucket that limits the frames per second. Its capacity and its refill per second are each half of the
+     * limit, so that no second exceeds the limit. All times are in nanoseconds.
      */
     static final class TokenBucket {
         /** A gratuitous ARP: a request and a reply. */
@@ -168,10 +170,13 @@ public final class AnnounceRateLimiter {
 
         private long frameNanos;
 
-        /** When the budget is full again. */
+        /** When the bucket will be full again. */
         private long spentUntilNanos = Long.MIN_VALUE / 2;
 
-        /** @throws IllegalArgumentException if the limit is not {@link AnnounceRateLimiter#MIN_PER_SECOND}..{@link AnnounceRateLimiter#MAX_PER_SECOND} */
+        /**
+         * @throws IllegalArgumentException if the limit is not {@link AnnounceRateLimiter#MIN_PER_SECOND}..{@link
+         *     AnnounceRateLimiter#MAX_PER_SECOND}
+         */
         TokenBucket(int perSecond) {
             limit(perSecond);
         }
@@ -189,7 +194,7 @@ public final class AnnounceRateLimiter {
             frameNanos = 2 * SECOND / perSecond;
         }
 
-        /** The earliest time at which {@link #MAX_FRAMES_PER_ANNOUNCEMENT} frames may go. */
+        /** Returns the earliest time at which {@link #MAX_FRAMES_PER_ANNOUNCEMENT} frames may be sent. */
         long readyNanos() {
             return spentUntilNanos + MAX_FRAMES_PER_ANNOUNCEMENT * frameNanos - SECOND;
         }

@@ -11,26 +11,26 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/** Tells the neighbors that an instance's addresses are here. */
+/** Announces an instance's VIPs to the neighbors, at the times that its {@link AnnounceSchedule} determines. */
 public final class Announcer implements AnnounceRateLimiter.Sender {
     /** The instance whose addresses are announced. */
     public interface Owner {
-        /** The current configuration. */
+        /** Returns the current configuration. */
         InstanceSpec spec();
 
-        /** Its virtual addresses, including the excluded ones. */
+        /** Returns the instance's VIPs, including the excluded ones. */
         List<VipAddress> addresses();
 
-        /** Whether it is MASTER and not handing over. */
+        /** Returns whether the instance is MASTER and is not handing over. */
         boolean isMaster();
 
-        /** Whether another host is known to hold its addresses too. */
+        /** Returns whether another host is known to be using one of the VIPs. */
         boolean hasConflict();
 
-        /** Runs work after the instance has updated its state. */
+        /** Runs the work as an event of the instance, which first checks whether it is still MASTER. */
         void runEvent(Runnable work);
 
-        /** Reports -errno of an announcement that could not be sent. */
+        /** Reports that an announcement failed with the given negated errno. */
         void announceFailed(VipAddress vip, int failure);
     }
 
@@ -38,7 +38,7 @@ public final class Announcer implements AnnounceRateLimiter.Sender {
     private final Owner instance;
     private final AnnounceSchedule schedule;
 
-    /** The time reserved for the due refresh. */
+    /** The time that the rate limiter has assigned to the pending refresh. */
     private long refreshAtNanos = Long.MAX_VALUE;
 
     /** Creates an announcer with nothing scheduled. */
@@ -61,7 +61,7 @@ public final class Announcer implements AnnounceRateLimiter.Sender {
 
     /**
      * Announces again because another host claimed the addresses. The first call after {@link #cancel} acts as a start.
-     * Adds nothing while announcements are queued, so a rival can't make the queue grow without limit.
+     * Adds nothing while announcements are queued, so a rival cannot make the queue grow without limit.
      */
     public void reannounce(long now) {
         if (services.rateLimiter().hasQueued(this)) {
@@ -78,12 +78,12 @@ public final class Announcer implements AnnounceRateLimiter.Sender {
         services.rateLimiter().forget(this);
     }
 
-    /** When {@link #announceDue} has something to send; {@link Long#MAX_VALUE}: never. */
+    /** Returns when {@link #announceDue} has something to send, or {@link Long#MAX_VALUE} for never. */
     public long deadlineNanos() {
         return Math.min(schedule.deadlineNanos(), refreshAtNanos);
     }
 
-    /** Announces if it is time and the instance is MASTER. Call it during a turn of the instance. */
+    /** Sends the announcements that are due, if the instance is MASTER. Call this within {@link Owner#runEvent}. */
     public void announceDue(long now) {
         if (!instance.isMaster()) {
             cancel();
@@ -122,7 +122,6 @@ public final class Announcer implements AnnounceRateLimiter.Sender {
         }
     }
 
-    /** The instance first checks that it is still MASTER. */
     @Override
     public int sendQueued(VipAddress vip) {
         int[] frames = {0};
@@ -156,8 +155,9 @@ public final class Announcer implements AnnounceRateLimiter.Sender {
     }
 
     /**
-     * Announces the host's own address. A peer that has lost this host's MAC asks only once a second, and its unicast
-     * advertisements wait that long. If this fails, the peer's next question has the same effect.
+     * Announces the host's own address, so that unicast peers can reach it immediately. A peer that has lost this
+     * host's MAC address only repeats its request once per second, and its advertisements are delayed until then. A
+     * failure is ignored, because that request has the same effect.
      */
     public void announceSource(IpAddress source) {
         Link link = services.network().link(instance.spec().interfaceName());
@@ -166,7 +166,10 @@ public final class Announcer implements AnnounceRateLimiter.Sender {
         }
     }
 
-    /** Without the router flag, neighbors would stop using this host as their router. */
+    /**
+     * Returns whether the interface forwards IPv6. If so, announcements must set the router flag, or neighbors would
+     * stop using this host as their router.
+     */
     static boolean forwards(String interfaceName) {
         try {
             return Files.readString(Path.of("/proc/sys/net/ipv6/conf", interfaceName, "forwarding"))

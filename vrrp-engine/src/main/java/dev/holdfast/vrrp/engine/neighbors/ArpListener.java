@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.LongStream;
 
-/** Hears the ARP frames whose sender claims one of some IPv4 addresses. */
+/** Receives the ARP frames in which another host claims one of the watched IPv4 addresses. */
 public final class ArpListener extends AddressClaimSocket {
     private static final byte[] ANY = new byte[6];
     private static final int RECEIVE_BYTES = 128;
@@ -23,13 +23,9 @@ public final class ArpListener extends AddressClaimSocket {
     private static final int SENDER_OFFSET = 28;
     private static final int MAX_ADDRESSES = (Bpf.MAX_INSTRUCTIONS - 2) / 2;
 
-    /**
-     * @param libc system calls
-     * @param ifindex the interface
-     * @throws SystemCallException if the kernel refuses; nothing stays open then
-     */
+    /** @throws SystemCallException if a system call fails, in which case nothing is left open */
     public ArpListener(Libc libc, int ifindex) {
-        // Protocol 0 until the filter is there: nothing unwanted gets in before.
+        // With protocol 0, the socket receives nothing until it is bound, which happens after the filter is attached.
         super(libc, Linux.AF_PACKET, 0, RECEIVE_BYTES);
         try {
             SystemCallException.check("cannot open a packet socket for ARP", fd);
@@ -51,8 +47,8 @@ public final class ArpListener extends AddressClaimSocket {
     }
 
     /**
-     * The BPF program that lets ARP frames of these IPv4 senders pass.
-     * With too many addresses for one program, every packet passes. The reader compares them anyway.
+     * Builds a BPF program that accepts ARP frames from these IPv4 senders. If there are too many for one program, it
+     * accepts every frame, which is harmless because the receiver checks the address again.
      */
     static long[] filter(int[] senders) {
         if (senders.length > MAX_ADDRESSES) {

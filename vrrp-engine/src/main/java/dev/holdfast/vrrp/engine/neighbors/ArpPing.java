@@ -23,8 +23,8 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * Asks a neighbor by ARP whether it is there. A host that answers ARP is on the same link and alive, whatever its firewall
- * does with ICMP. Waits for the answer: not for the event loop.
+ * Checks by ARP whether a neighbor is alive, like arping(8). Unlike ping, this works even if the neighbor's firewall
+ * drops ICMP. The methods block, so they must not be called on the event loop.
  */
 public final class ArpPing {
     private static final byte[] BROADCAST = {-1, -1, -1, -1, -1, -1};
@@ -37,21 +37,21 @@ public final class ArpPing {
     private ArpPing() {}
 
     /**
-     * Whether the neighbor answers.
+     * Returns whether the neighbor answers an ARP request.
      *
      * @param neighbor an IPv4 address
-     * @param timeout how long to wait altogether; asks every 25 ms in it
-     * @return false also if the neighbor is in no local subnet
-     * @throws SystemCallException if the kernel refuses a packet socket: CAP_NET_RAW is missing
-     * @throws UncheckedIOException if the host's interfaces can't be listed
+     * @param timeout how long to wait in total. A request is sent every 25 ms
+     * @return false if there is no reply, or if the neighbor is not in a local subnet
+     * @throws SystemCallException if the packet socket cannot be opened, usually because CAP_NET_RAW is missing
+     * @throws UncheckedIOException if the interfaces cannot be listed
      */
     public static boolean answers(IpAddress neighbor, Duration timeout) {
         return macOf(neighbor, onLink(neighbor), Set.of(), timeout).isPresent();
     }
 
     /**
-     * Asks on the interface whose subnet contains the neighbor, or else on the one that has the address {@code own}.
-     * Throws as {@link #answers} does.
+     * Resolves a neighbor's MAC address, on the interface whose subnet contains the neighbor, or else on the one that
+     * has the address {@code own}. It throws the same exceptions as {@link #answers}.
      *
      * @param ignored MAC addresses whose answers do not count
      * @return the MAC address that answered; empty if none did, and for IPv6
@@ -112,7 +112,7 @@ public final class ArpPing {
         }
     }
 
-    /** Whether both are in the same IPv4 subnet; a host prefix (/32) has no neighbors. */
+    /** Returns whether both are in the same IPv4 subnet; a host prefix (/32) has no neighbors. */
     static boolean isOnLink(IpAddress own, int prefixLength, IpAddress neighbor) {
         return own.family() == IpFamily.IPV4
                 && neighbor.family() == IpFamily.IPV4
@@ -158,7 +158,7 @@ public final class ArpPing {
     private static OptionalLong awaitReply(
             Libc libc, Arena arena, int fd, MemorySegment received, Predicate<ArpFrame.Message> isReply, long until) {
         for (long left = until - System.nanoTime(); left > 0; left = until - System.nanoTime()) {
-            // Zero would mean to wait for ever.
+            // A timeout of zero would mean waiting forever.
             MemorySegment timeout = Layouts.timeval(arena, Math.max(1, left / 1000));
             SystemCallException.check(
                     "cannot set a receive timeout", libc.setsockopt(fd, Linux.SOL_SOCKET, Linux.SO_RCVTIMEO, timeout));

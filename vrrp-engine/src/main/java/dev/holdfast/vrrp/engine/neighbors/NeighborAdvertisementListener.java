@@ -17,13 +17,13 @@ import java.util.Optional;
 import java.util.stream.LongStream;
 
 /**
- * Hears the neighbor advertisements for some IPv6 addresses, solicited and unsolicited ones, through a raw ICMPv6 socket:
- * unlike on a packet socket, no filter has to run for each IPv6 packet of the link.
+ * Receives solicited and unsolicited neighbor advertisements for the watched IPv6 addresses. It uses a raw ICMPv6
+ * socket, because a packet socket would run its filter for every IPv6 packet on the link.
  */
 public final class NeighborAdvertisementListener extends AddressClaimSocket {
     private static final int RECEIVE_BYTES = 256;
 
-    /** struct icmp6_filter: a bit for each type, set where it is blocked (RFC 3542 section 3.2). */
+    /** The size of struct icmp6_filter, in which a set bit blocks an ICMPv6 type (RFC 3542 section 3.2). */
     private static final int FILTER_WORDS = 8;
 
     private static final int ADVERTISEMENT_TYPE = 136;
@@ -35,11 +35,7 @@ public final class NeighborAdvertisementListener extends AddressClaimSocket {
     private static final int FIXED_INSTRUCTIONS = 4;
     private static final int MAX_ADDRESSES = (Bpf.MAX_INSTRUCTIONS - FIXED_INSTRUCTIONS) / PER_ADDRESS;
 
-    /**
-     * @param libc system calls
-     * @param ifindex the interface
-     * @throws SystemCallException if the kernel refuses; nothing stays open then
-     */
+    /** @throws SystemCallException if a system call fails, in which case nothing is left open */
     public NeighborAdvertisementListener(Libc libc, int ifindex) {
         super(libc, Linux.AF_INET6, Linux.IPPROTO_ICMPV6, RECEIVE_BYTES);
         try {
@@ -81,9 +77,9 @@ public final class NeighborAdvertisementListener extends AddressClaimSocket {
     }
 
     /**
-     * The BPF program that lets advertisements for these targets pass, if no router has forwarded them (RFC 4861 section
-     * 7.1.2). It sees a packet from its ICMPv6 header on.
-     * With too many addresses for one program, every packet passes. The reader compares them anyway.
+     * Builds a BPF program that accepts advertisements for these targets, unless they were routed (RFC 4861 section
+     * 7.1.2). Its offsets are relative to the ICMPv6 header. If there are too many targets for one program, it accepts
+     * every packet, which is harmless because the receiver checks the address again.
      */
     static long[] filter(List<IpAddress> targets) {
         if (targets.size() > MAX_ADDRESSES) {

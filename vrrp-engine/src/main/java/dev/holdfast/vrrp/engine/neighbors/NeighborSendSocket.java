@@ -13,8 +13,8 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 
 /**
- * Sends gratuitous ARP, unsolicited neighbor advertisements and probes on any interface; receives nothing. Belongs to
- * the thread that opened it.
+ * A send-only packet socket for gratuitous ARP, unsolicited neighbor advertisements and conflict probes, on any
+ * interface. Use it only on the thread that opened it.
  */
 public final class NeighborSendSocket implements AutoCloseable {
     private static final byte[] BROADCAST = {-1, -1, -1, -1, -1, -1};
@@ -25,14 +25,10 @@ public final class NeighborSendSocket implements AutoCloseable {
     private final MemorySegment address;
     private final MemorySegment ipv6Address;
 
-    /**
-     * @param libc system calls
-     * @param arena holds the buffers
-     * @throws SystemCallException if the kernel refuses a packet socket: CAP_NET_RAW is missing
-     */
+    /** @throws SystemCallException if the packet socket cannot be opened, usually because CAP_NET_RAW is missing */
     public NeighborSendSocket(Libc libc, Arena arena) {
         this.libc = libc;
-        // Protocol 0: it receives nothing, so nothing piles up.
+        // With protocol 0, the socket receives nothing.
         int type = Linux.SOCK_RAW | Linux.SOCK_NONBLOCK | Linux.SOCK_CLOEXEC;
         this.fd =
                 SystemCallException.check("cannot open a packet socket for ARP", libc.socket(Linux.AF_PACKET, type, 0));
@@ -42,11 +38,10 @@ public final class NeighborSendSocket implements AutoCloseable {
     }
 
     /**
-     * Announces that the address is at this MAC, in the request and in the reply form, because some stacks accept only
-     * one.
+     * Sends a gratuitous ARP as both a request and a reply, because some network stacks accept only one form.
      *
      * @param ifindex the interface to send on
-     * @param mac its Ethernet address, 6 bytes
+     * @param mac its MAC address, 6 bytes
      * @param vip an IPv4 address that this host holds
      * @return 0, or -errno
      */
@@ -58,7 +53,7 @@ public final class NeighborSendSocket implements AutoCloseable {
     }
 
     /**
-     * Says that the address is at this MAC, by an unsolicited neighbor advertisement.
+     * Sends an unsolicited neighbor advertisement.
      *
      * @param vip an IPv6 address that this host holds
      * @param router whether this host forwards IPv6 there
@@ -70,7 +65,7 @@ public final class NeighborSendSocket implements AutoCloseable {
     }
 
     /**
-     * Asks who else holds the IPv6 address; a holder answers only this host.
+     * Sends a neighbor solicitation, to find out whether another host uses the IPv6 address.
      *
      * @param source a link-local address of this host on the interface
      * @return 0, or -errno
@@ -81,7 +76,7 @@ public final class NeighborSendSocket implements AutoCloseable {
     }
 
     /**
-     * Asks who else holds the IPv4 address (RFC 5227 section 2.1.1); changes no ARP cache.
+     * Sends an ARP probe, to find out whether another host uses the IPv4 address (RFC 5227 section 2.1.1).
      *
      * @return 0, or -errno
      */

@@ -19,7 +19,7 @@ public interface NeighborServices {
     /** Watches descriptors for input. */
     DescriptorWatcher watches();
 
-    /** The current links and addresses. */
+    /** Returns the cache of links and addresses. */
     HostNetwork network();
 
     /** Sends announcements and probes. */

@@ -8,7 +8,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Listens for claims to those addresses of an instance that are on other interfaces than its own. */
+/** Listens for claims to those VIPs of an instance that are assigned to other interfaces than the instance's own. */
 public final class OtherInterfaceClaims {
     private final NeighborServices services;
     private final ClaimReceiver instance;
@@ -21,7 +21,7 @@ public final class OtherInterfaceClaims {
         this.instance = instance;
     }
 
-    /** Opens, keeps or closes its sockets, as the spec and the links require. */
+    /** Opens or closes sockets to match the spec and the current links. */
     public void updateLink(InstanceSpec spec) {
         if (!spec.equals(seen)) {
             seen = spec;

@@ -7,7 +7,7 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The messages of rtnetlink(7) that add, renew, remove and list addresses:
+ * Encodes and parses the rtnetlink(7) messages that add, renew, remove and list addresses. Their body begins with:
  *
  * <pre>
  * ifaddrmsg: u8 family | u8 prefix length | u8 flags | u8 scope | u32 index
@@ -31,7 +31,7 @@ public final class AddressCodec {
     private static final int IFA_CACHEINFO_BYTES = 16;
     private static final int INFINITE_LIFETIME = -1;
 
-    /** The flags that we set; the kernel sets the others. */
+    /** The address flags that a request may set. The kernel manages the others. */
     private static final int OUR_FLAGS = HostAddress.IFA_F_NODAD | HostAddress.IFA_F_NOPREFIXROUTE;
 
     private AddressCodec() {}
@@ -45,7 +45,7 @@ public final class AddressCodec {
         NetlinkCodec.finish(out, start);
     }
 
-    /** Appends the request to add an address, marked if it is ours; an IPv6 one without duplicate address detection. */
+    /** Appends the request to add an address. A VIP gets the marker that {@link AddressOwnership} describes. */
     public static void addAddress(ByteBuffer out, int sequence, AddressRequest address) {
         int start = NetlinkCodec.header(
                 out,
@@ -91,7 +91,7 @@ public final class AddressCodec {
         address.broadcast().ifPresent(broadcast -> NetlinkCodec.addressAttribute(out, IFA_BROADCAST, broadcast));
         int lifetime = address.lifetimeSeconds() == 0 ? INFINITE_LIFETIME : address.lifetimeSeconds();
         NetlinkCodec.attribute(out, IFA_CACHEINFO, IFA_CACHEINFO_BYTES);
-        // Preferred as long as valid: with a shorter preferred lifetime it would count as deprecated in between.
+        // The preferred lifetime equals the valid one, or the address would become deprecated between renewals.
         out.putInt(address.deprecated() ? 0 : lifetime)
                 .putInt(lifetime)
                 .putInt(0)
@@ -137,7 +137,7 @@ public final class AddressCodec {
         if (bytes == 0) {
             return null;
         }
-        // On a point-to-point link IFA_ADDRESS is the other side; IFA_LOCAL, where there is one, is always ours.
+        // On a point-to-point link, IFA_ADDRESS is the remote end. IFA_LOCAL, if present, is always the local one.
         int at = NetlinkCodec.findAttribute(in, body + IFADDRMSG, end, IFA_LOCAL);
         if (at < 0) {
             at = NetlinkCodec.findAttribute(in, body + IFADDRMSG, end, IFA_ADDRESS);

@@ -5,10 +5,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * How the kernel's table shows that we added an address, in this run or an earlier one. Since Linux 5.18 it keeps
- * IFA_PROTO, and forgets it when somebody else, such as a DHCP client, makes the address its own. Older ones keep
- * nothing of the kind. There our addresses get a marker that has no effect and that nobody else uses: over IPv4 a flag
- * that those kernels don't know and keep, over IPv6 the metric that their routes have anyhow.
+ * Marks addresses in the kernel as added by Holdfast, so that even a later agent can recognize them.
+ *
+ * <p>Since Linux 5.18, the marker is the IFA_PROTO attribute, which is cleared when another program, such as a DHCP
+ * client, takes the address over. On older kernels, the marker is a value that has no effect and that no other program
+ * sets: for IPv4 an undefined flag, and for IPv6 an explicit route metric that equals the default.
  */
 final class AddressOwnership {
     private static final Pattern RELEASE = Pattern.compile("(\\d{1,4})\\.(\\d{1,4}).*");
@@ -26,7 +27,7 @@ final class AddressOwnership {
 
     private AddressOwnership() {}
 
-    /** @param release as {@code uname -r} has it; one that is unreadable counts as new */
+    /** @param release the output of {@code uname -r}. A release that cannot be parsed is assumed to be recent */
     static boolean keepsProtocol(String release) {
         Matcher version = RELEASE.matcher(release);
         if (!version.matches()) {
@@ -37,11 +38,11 @@ final class AddressOwnership {
     }
 
     /**
-     * Who added an address, on a kernel without IFA_PROTO.
+     * Derives the equivalent of IFA_PROTO from the markers that are used on older kernels.
      *
      * @param flags IFA_F_*
      * @param metric IFA_RT_PRIORITY, or 0
-     * @return {@link HostAddress#HOLDFAST}, or 0 for anybody else
+     * @return {@link HostAddress#HOLDFAST} if Holdfast added the address, and otherwise 0
      */
     static int protocol(IpFamily family, int flags, int metric) {
         boolean ours = switch (family) {

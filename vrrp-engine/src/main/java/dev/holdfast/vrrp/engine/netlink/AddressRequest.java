@@ -4,12 +4,12 @@ import dev.holdfast.vrrp.net.IpAddress;
 import java.util.Optional;
 
 /**
- * A request to add or renew an address. For an existing address the kernel updates the lifetimes.
+ * A request to add an address, or to renew the lifetime of an existing one.
  *
- * @param entry address, interface, prefix and scope, and of the flags NODAD and NOPREFIXROUTE
+ * @param entry the address. Of its flags, only NODAD and NOPREFIXROUTE are used
  * @param label IFA_LABEL, at most 15 characters
  * @param broadcast IFA_BROADCAST
- * @param lifetimeSeconds the kernel removes it after this time unless it is renewed; 0: it stays for ever
+ * @param lifetimeSeconds the time after which the kernel removes the address unless it is renewed, or 0 for no limit
  * @param deprecated whether the preferred lifetime is 0; otherwise it equals the valid lifetime
  */
 public record AddressRequest(
@@ -18,7 +18,7 @@ public record AddressRequest(
         Optional<IpAddress> broadcast,
         int lifetimeSeconds,
         boolean deprecated) {
-    /** Without label and broadcast address, and preferred as long as it lives. */
+    /** Creates a request for an address that has no label or broadcast address, and is not deprecated. */
     public static AddressRequest of(HostAddress entry, int lifetimeSeconds) {
         return new AddressRequest(entry, Optional.empty(), Optional.empty(), lifetimeSeconds, false);
     }

@@ -5,19 +5,16 @@ import dev.holdfast.vrrp.net.IpAddress;
 /**
  * An address on an interface of this host.
  *
- * @param ifindex the interface
- * @param address the address
- * @param prefixLength its prefix length
- * @param flags IFA_F_*
- * @param scope RT_SCOPE_*
- * @param protocol who put it there (IFA_PROTO), 0 if unknown; {@link #HOLDFAST} also on a kernel that does not keep it, see
- *     {@link AddressOwnership}
+ * @param flags the IFA_F_* flags
+ * @param scope the RT_SCOPE_* value
+ * @param protocol identifies the program that added the address (IFA_PROTO), or 0 if that is unknown; see {@link
+ *     AddressOwnership}
  */
 public record HostAddress(int ifindex, IpAddress address, int prefixLength, int flags, int scope, int protocol) {
-    /** IFA_PROTO of the addresses that we add: how a later run knows what an earlier one left behind. */
+    /** The {@link #protocol} of the addresses that Holdfast adds. */
     public static final int HOLDFAST = 112;
 
-    /** Over IPv4 not the first one of its subnet; over IPv6 a temporary one. */
+    /** For IPv4, the address is not the primary one of its subnet. For IPv6, it is a temporary address. */
     public static final int IFA_F_SECONDARY = 0x01;
 
     public static final int IFA_F_NODAD = 0x02;
@@ -26,30 +23,31 @@ public record HostAddress(int ifindex, IpAddress address, int prefixLength, int 
     public static final int IFA_F_PERMANENT = 0x80;
     public static final int IFA_F_NOPREFIXROUTE = 0x200;
 
-    /** Whether it is the same entry of the kernel's table, whatever its flags are. */
+    /** Returns whether both are the same entry in the kernel's table, regardless of their flags. */
     public boolean sameEntry(HostAddress other) {
         return ifindex == other.ifindex && prefixLength == other.prefixLength && address.equals(other.address);
     }
 
     /**
-     * Whether we added it, in this run or an earlier one, and nobody has made it its own since. All others are the host's: their
-     * lifetime is never changed, and an owner (priority 255) leaves them where they are.
+     * Returns whether Holdfast added the address, possibly in an earlier run, and no other program has taken it over.
+     * All other addresses are the host's own. Holdfast never changes their lifetime, and the address owner never
+     * removes them.
      */
     public boolean isManaged() {
         return protocol == HOLDFAST;
     }
 
-    /** Whether its lifetime is infinite. */
+    /** Returns whether its lifetime is infinite. */
     public boolean isPermanent() {
         return (flags & IFA_F_PERMANENT) != 0;
     }
 
-    /** Whether duplicate address detection found it on another host. It then stays unusable. */
+    /** Returns whether duplicate address detection found it on another host. It then stays unusable. */
     public boolean isDadFailed() {
         return (flags & IFA_F_DADFAILED) != 0;
     }
 
-    /** Whether it can be a source address: duplicate address detection has succeeded. */
+    /** Returns whether it can be a source address: duplicate address detection has succeeded. */
     public boolean isUsable() {
         return (flags & (IFA_F_TENTATIVE | IFA_F_DADFAILED)) == 0;
     }

@@ -5,15 +5,18 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Locale;
 
-/** A setting of IPv4 on one link, as under /proc/sys/net/ipv4/conf; the kernel's documentation of ip-sysctl has them all. */
+/** A per-interface IPv4 setting from /proc/sys/net/ipv4/conf, as described in the kernel's ip-sysctl documentation. */
 public enum Ipv4Conf {
-    /** Whether packets must come by the link that leads to their sender: 0 no, 1 strict, 2 by any link. */
+    /** Reverse path filtering: 0 is off, 1 is strict, and 2 is loose. */
     RP_FILTER(8),
-    /** Which of this host's addresses an ARP request may name as its sender: 0 any, 2 only those of the link. */
+    /** The source addresses that ARP requests may use: 0 allows any, and 2 only those of the interface. */
     ARP_ANNOUNCE(18),
-    /** For which of this host's addresses ARP is answered: 0 all, 1 only those of the link. */
+    /** The addresses for which ARP requests are answered: 0 means all, and 1 only those of the interface. */
     ARP_IGNORE(19),
-    /** Whether the next address of a prefix stays when the first one is removed: 0 no, 1 yes. */
+    /**
+     * Returns whether a secondary address is promoted (1) or removed (0) when the primary address of its subnet is
+     * removed.
+     */
     PROMOTE_SECONDARIES(20);
 
     private static final Path IPV4 = Path.of("/proc/sys/net/ipv4/conf");
@@ -29,7 +32,7 @@ public enum Ipv4Conf {
         return number;
     }
 
-    /** What a link has now; 0 if that can't be read. */
+    /** Returns an interface's current value, or 0 if it cannot be read. */
     public int read(String interfaceName) {
         try {
             // procfs is in memory, so this does not block.

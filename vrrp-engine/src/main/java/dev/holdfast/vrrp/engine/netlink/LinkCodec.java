@@ -9,7 +9,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The messages of rtnetlink(7) that make, change, remove and list links:
+ * Encodes and parses the rtnetlink(7) messages that create, change, remove and list links. Their body begins with:
  *
  * <pre>
  * ifinfomsg: u8 family | u8 pad | u16 type | i32 index | u32 flags | u32 change
@@ -106,7 +106,7 @@ final class LinkCodec {
         NetlinkCodec.finish(out, start);
     }
 
-    /** Appends the request that a link gets no IPv6 address that is made from its MAC. */
+    /** Appends the request to stop generating IPv6 addresses from a link's MAC address. */
     static void setNoGeneratedAddress(ByteBuffer out, int sequence, int ifindex) {
         int start = begin(out, RTM_NEWLINK, 0, sequence, ifindex, 0, 0);
         int families = NetlinkCodec.open(out, IFLA_AF_SPEC);
@@ -124,12 +124,18 @@ final class LinkCodec {
         NetlinkCodec.finish(out, start);
     }
 
-    /** Whether it is a bridge message. A link that leaves a bridge causes RTM_DELLINK, but still exists. */
+    /**
+     * Returns whether the message is about a bridge port. A link that leaves a bridge causes an RTM_DELLINK, although
+     * it still exists.
+     */
     static boolean isBridgeEvent(ByteBuffer in, int body) {
         return in.get(body) == Linux.AF_BRIDGE;
     }
 
-    /** Whether it is a Wi-Fi event, as after each scan. It has little more than the name, so applying it would lose the MAC. */
+    /**
+     * Returns whether the message is a Wi-Fi event, such as the end of a scan. It contains little more than the link's
+     * name, so applying it would erase the cached MAC address.
+     */
     static boolean isWirelessEvent(ByteBuffer in, int body, int end) {
         return end - body >= IFINFOMSG && NetlinkCodec.findAttribute(in, body + IFINFOMSG, end, IFLA_WIRELESS) >= 0;
     }

@@ -15,8 +15,8 @@ import java.util.function.Function;
 import java.util.function.ObjIntConsumer;
 
 /**
- * Asks the kernel for links and addresses and changes them. The kernel answers while the request is being sent, so waiting
- * for an answer does not block in practice; a limit guards against one that never comes.
+ * Reads and changes links and addresses through rtnetlink(7). Requests are synchronous, because the kernel processes
+ * each one while it is being sent. A timeout guards against a response that never arrives.
  */
 public final class NetlinkClient implements AutoCloseable {
     private static final long RESPONSE_TIMEOUT_MICROS = 500_000;
@@ -39,9 +39,8 @@ public final class NetlinkClient implements AutoCloseable {
     private int result;
 
     /**
-     * @param libc system calls
-     * @param arena holds the buffers
-     * @throws SystemCallException if the kernel refuses a netlink socket
+     * @param arena allocates the buffers, and must outlive this client
+     * @throws SystemCallException if the netlink socket cannot be opened
      */
     public NetlinkClient(Libc libc, Arena arena) {
         this.libc = libc;
@@ -52,11 +51,11 @@ public final class NetlinkClient implements AutoCloseable {
         this.kernel = Layouts.sockaddrNl(arena, 0);
         this.fd = NetlinkEvents.netlinkSocket(libc, kernel, 0);
         libc.setsockopt(fd, Linux.SOL_SOCKET, Linux.SO_RCVTIMEO, Layouts.timeval(arena, RESPONSE_TIMEOUT_MICROS));
-        // Old kernels lack it and then answer with only an error number.
+        // Old kernels do not support extended acknowledgments, and only return an error number.
         libc.setsockopt(fd, Linux.SOL_NETLINK, Linux.NETLINK_EXT_ACK, 1);
     }
 
-    /** Runs requests on a socket of their own; for threads other than the event loop. */
+    /** Runs requests on a temporary socket, for callers outside the event loop. */
     public static <T> T once(Function<NetlinkClient, T> requests) {
         try (Arena arena = Arena.ofConfined();
                 NetlinkClient client = new NetlinkClient(new Libc(arena), arena)) {
@@ -64,7 +63,7 @@ public final class NetlinkClient implements AutoCloseable {
         }
     }
 
-    /** This socket's netlink port. Events carry the port that caused them. */
+    /** Returns this socket's netlink port ID, which appears in the events that its requests cause. */
     int port() {
         try (Arena scratch = Arena.ofConfined()) {
             MemorySegment address = Layouts.sockaddrNl(scratch, 0);
@@ -74,7 +73,7 @@ public final class NetlinkClient implements AutoCloseable {
     }
 
     /**
-     * Adds an address, marked as ours.
+     * Adds an address.
      *
      * @return 0, or -errno: EEXIST if it was there already
      */
@@ -118,10 +117,10 @@ public final class NetlinkClient implements AutoCloseable {
     }
 
     /**
-     * Makes a macvlan in the mode {@link Link.Macvlan#BRIDGE}; it is down.
+     * Creates a macvlan in {@linkplain Link.Macvlan#BRIDGE bridge mode}, which is initially down.
      *
      * @param name at most 15 characters
-     * @param mac its Ethernet address, 6 bytes
+     * @param mac its MAC address, 6 bytes
      * @param base the index of the parent link
      * @return 0, or -errno: EEXIST if there is a link of that name
      */
@@ -151,7 +150,7 @@ public final class NetlinkClient implements AutoCloseable {
     }
 
     /**
-     * Changes settings of IPv4 on a link; works where /proc/sys can't be written.
+     * Changes a link's IPv4 settings. Unlike writing to /proc/sys, this also works where that is mounted read-only.
      *
      * @return 0, or -errno
      */
@@ -161,7 +160,7 @@ public final class NetlinkClient implements AutoCloseable {
     }
 
     /**
-     * Keeps the kernel from making IPv6 addresses from the MAC of a link.
+     * Stops the kernel from generating IPv6 addresses from a link's MAC address.
      *
      * @return 0, or -errno: EAFNOSUPPORT if this kernel runs without IPv6
      */
@@ -171,7 +170,7 @@ public final class NetlinkClient implements AutoCloseable {
     }
 
     /**
-     * Removes a link that was made by software.
+     * Removes a virtual link.
      *
      * @return 0, or -errno: ENODEV if it is gone
      */
@@ -194,8 +193,8 @@ public final class NetlinkClient implements AutoCloseable {
     }
 
     /**
-     * Lists every address of this network namespace, of both families. One that is there may be listed twice, if the
-     * table changed meanwhile.
+     * Lists the IPv4 and IPv6 addresses of this network namespace. An address can be listed twice if the table changes
+     * during the dump.
      *
      * @return 0, or -errno
      */
@@ -218,7 +217,7 @@ public final class NetlinkClient implements AutoCloseable {
         }
     }
 
-    /** A failed result as text: the error's name and meaning, and what the kernel said about it. */
+    /** Describes the error of the last request, including the kernel's own message if it sent one. */
     public String describe(int failure) {
         return Errno.describe(failure) + (lastText.isEmpty() ? "" : ": " + lastText);
     }

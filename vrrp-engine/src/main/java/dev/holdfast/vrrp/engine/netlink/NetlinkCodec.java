@@ -9,8 +9,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The header and the attributes that all messages of rtnetlink(7) share. {@link LinkCodec} and
- * {@link AddressCodec} know the bodies. All of it is in the host's byte order, padded to four bytes:
+ * Encodes and parses the header and the attributes that all rtnetlink(7) messages share. {@link LinkCodec} and {@link
+ * AddressCodec} handle the message bodies. All fields are in the host's byte order, and are padded to four bytes:
  *
  * <pre>
  * nlmsghdr: u32 length | u16 type | u16 flags | u32 sequence | u32 port
@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  */
 public final class NetlinkCodec {
-    /** A request is never longer. */
+    /** The maximum size of a request, in bytes. */
     public static final int MAX_REQUEST = 1024;
 
     static final int HEADER = 16;
@@ -57,7 +57,7 @@ public final class NetlinkCodec {
         out.putShort((short) (RTATTR + length)).putShort((short) type);
     }
 
-    /** An attribute that is a text, with a zero byte behind it. */
+    /** Appends a null-terminated string attribute. */
     static void string(ByteBuffer out, int type, String text) {
         byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
         attribute(out, type, bytes.length + 1);
@@ -77,8 +77,8 @@ public final class NetlinkCodec {
     }
 
     /**
-     * Begins an attribute that holds others; {@link #close} gives it its length. Linux 7.2 rejects a link's IPv4
-     * settings unless they are marked as nested, and the kernel ignores the flag wherever it does not require it.
+     * Begins a nested attribute, which {@link #close} completes. Linux 7.2 rejects a link's IPv4 settings unless they
+     * have the NLA_F_NESTED flag, and the kernel ignores the flag wherever it does not require it.
      */
     static int open(ByteBuffer out, int type) {
         int at = out.position();
@@ -95,8 +95,8 @@ public final class NetlinkCodec {
     }
 
     /**
-     * Reads every message between position and limit. Types that do not matter here are passed over; never throws,
-     * whatever the bytes are.
+     * Parses all messages between the buffer's position and its limit, and skips irrelevant types. It never throws,
+     * even for arbitrary input.
      *
      * @return false if the data is truncated or malformed, so that a message may be lost
      */
@@ -153,8 +153,8 @@ public final class NetlinkCodec {
     }
 
     /**
-     * Skips valid messages that are not ours, such as addresses of other families (MCTP, DECnet), which a
-     * full dump may contain.
+     * Returns whether a message is valid but irrelevant, such as a Wi-Fi event or an address of another family (MCTP,
+     * DECnet).
      */
     private static boolean isIrrelevant(ByteBuffer in, int type, int body, int end) {
         if (type == LinkCodec.RTM_DELLINK) {
@@ -186,7 +186,7 @@ public final class NetlinkCodec {
         return new NetlinkMessage.Ack(sequence, in.getInt(body), text);
     }
 
-    /** Where the first attribute of that type starts, or -1. */
+    /** Returns the offset of the first attribute of the given type, or -1 if there is none. */
     static int findAttribute(ByteBuffer in, int from, int end, int wanted) {
         int at = from;
         while (end - at >= RTATTR) {

@@ -30,9 +30,8 @@ public final class NetlinkEvents implements AutoCloseable {
     private final ByteBuffer bytes;
 
     /**
-     * @param libc system calls
-     * @param arena holds the buffers
-     * @throws SystemCallException if the kernel refuses a netlink socket
+     * @param arena allocates the buffers, and must outlive this object
+     * @throws SystemCallException if the netlink socket cannot be opened
      */
     public NetlinkEvents(Libc libc, Arena arena) {
         this.libc = libc;
@@ -54,10 +53,11 @@ public final class NetlinkEvents implements AutoCloseable {
     }
 
     /**
-     * Drops the events of our own renewals, so that hundreds of addresses don't wake the event loop. It swaps bytes, because netlink is little-endian
-     * on all supported machines and BPF loads in network order. IPv6 events carry no port, so they pass.
+     * Builds a filter that drops the events of our own renewals, so that hundreds of VIPs do not keep waking the event
+     * loop. The values are byte-swapped, because netlink is little-endian on all supported machines, while BPF loads in
+     * network byte order. IPv6 events have no port ID, so they always pass.
      *
-     * @param port the netlink port of the socket that renews and does nothing else
+     * @param port the port ID of a socket that is only used for renewals
      */
     private static long[] renewalFilter(int port) {
         int newAddress = Short.reverseBytes((short) AddressCodec.RTM_NEWADDR) & 0xFFFF;
@@ -83,7 +83,7 @@ public final class NetlinkEvents implements AutoCloseable {
         return fd;
     }
 
-    /** The descriptor to watch for input. */
+    /** Returns the descriptor to watch for input. */
     public int fd() {
         return fd;
     }
@@ -101,7 +101,7 @@ public final class NetlinkEvents implements AutoCloseable {
                 return complete;
             }
             if (received < 0) {
-                // ENOBUFS says that messages were dropped and clears itself; anything else would come again for ever.
+                // ENOBUFS reports lost messages only once. Any other error except EINTR would repeat forever.
                 complete = false;
                 if (!Errno.ENOBUFS.is(received) && !Errno.EINTR.is(received)) {
                     return false;

@@ -1,6 +1,6 @@
 package dev.holdfast.vrrp.engine.netlink;
 
-/** One message of the kernel, as far as it matters here. */
+/** A netlink message from the kernel, reduced to the fields that the engine uses. */
 public sealed interface NetlinkMessage {
     /** RTM_NEWLINK: a link exists, or changed. */
     record NewLink(Link link) implements NetlinkMessage {}
@@ -12,19 +12,19 @@ public sealed interface NetlinkMessage {
     record NewAddress(HostAddress address) implements NetlinkMessage {}
 
     /**
-     * RTM_DELADDR: an address is gone.
+     * RTM_DELADDR: an address was removed.
      *
-     * @param address what was there
-     * @param port the netlink port that asked for it, most often the id of the process; 0: the kernel itself, or unknown
+     * @param port the netlink port ID that requested the removal, which is usually a process ID. It is 0 if the kernel
+     *     removed the address, or if the requester is unknown
      */
     record AddressGone(HostAddress address, int port) implements NetlinkMessage {}
 
     /**
-     * NLMSG_ERROR: the answer to a request.
+     * NLMSG_ERROR: the acknowledgment of a request, which despite its name also reports success.
      *
      * @param sequence the request's number
      * @param result 0 for success, else -errno
-     * @param text the kernel's own words (extended acknowledgment); may be empty
+     * @param text the kernel's error message from an extended acknowledgment, which may be empty
      */
     record Ack(int sequence, int result, String text) implements NetlinkMessage {}
 

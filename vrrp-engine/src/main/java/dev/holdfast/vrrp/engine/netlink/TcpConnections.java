@@ -32,12 +32,14 @@ public final class TcpConnections implements AutoCloseable {
     private static final byte IPPROTO_TCP = 6;
     private static final int ESTABLISHED_OR_CLOSE_WAIT = 1 << 1 | 1 << 8;
 
-    /** The size of {@code inet_diag_sockid}. It has a cookie, so a reset never hits a newer socket with the same ports. */
+    /**
+     * The size of {@code inet_diag_sockid}. It has a cookie, so a reset never hits a newer socket with the same ports.
+     */
     private static final int ID_BYTES = 48;
 
     private static final long ANY_COOKIE = -1;
 
-    /** Each retransmission doubles the wait. On a LAN the fifth comes after 6 s of silence. */
+    /** The number of retransmissions at which a connection counts as stalled. On a LAN, that takes about 6 s. */
     private static final int STALLED_AFTER = 5;
 
     /** The attribute with {@code tcp_info}, linux/tcp.h. The attributes follow {@code inet_diag_msg}. */
@@ -58,7 +60,7 @@ public final class TcpConnections implements AutoCloseable {
 
     /** A connection, by its address family and its {@code inet_diag_sockid}. */
     private record Connection(int family, ByteBuffer id) {
-        /** The JDK turns an IPv4-mapped address into an IPv4 one. */
+        /** Returns the remote address. An IPv4-mapped IPv6 address is returned as IPv4. */
         InetAddress remote() {
             byte[] address = new byte[family == Linux.AF_INET ? 4 : 16];
             id.get(20, address);
@@ -95,7 +97,10 @@ public final class TcpConnections implements AutoCloseable {
         }
     }
 
-    /** The time since each host last sent data, on connections to this remote port. Fails as {@link #stalledTo} does. */
+    /**
+     * Returns the time since each host last sent data on any connection to the given remote port. It throws as {@link
+     * #stalledTo} does.
+     */
     public static Map<InetAddress, Duration> silencesTo(int port) {
         Map<InetAddress, Duration> silences = new HashMap<>();
         try (TcpConnections sockets = new TcpConnections()) {
@@ -111,14 +116,16 @@ public final class TcpConnections implements AutoCloseable {
     }
 
     /**
-     * Whether this network namespace has the server's end of an IPv4 connection, which may be half open. A connection
-     * that is forwarded to a container has not. Fails as {@link #stalledTo} does.
+     * Returns whether the server's end of an IPv4 connection, which may be half open, is in this network namespace.
+     * That is not the case if the connection is forwarded to a container. It throws as {@link #stalledTo} does.
      */
     public static boolean hasServerEnd(InetSocketAddress server, InetSocketAddress client) {
         return lookUp(server, client, socket -> socket.get(IDIAG_STATE) != TCP_LISTEN);
     }
 
-    /** Whether connections wait to be accepted at this IPv4 address and port. Fails as {@link #stalledTo} does. */
+    /**
+     * Returns whether connections wait to be accepted at this IPv4 address and port. Fails as {@link #stalledTo} does.
+     */
     public static boolean hasBacklog(InetSocketAddress server) {
         return lookUp(
                 server, new InetSocketAddress(server.getAddress(), 0), socket -> socket.getInt(IDIAG_RQUEUE) != 0);
@@ -148,7 +155,7 @@ public final class TcpConnections implements AutoCloseable {
         return matches.get();
     }
 
-    /** Empty if the kernel sent none. */
+    /** Returns a socket's {@code tcp_info}, or an empty buffer if the kernel sent none. */
     private static ByteBuffer tcpInfo(ByteBuffer socket) {
         for (int at = ATTRIBUTES; at + 4 <= socket.limit(); at += NetlinkCodec.align(socket.getShort(at))) {
             if (socket.getShort(at + 2) == INET_DIAG_INFO) {
@@ -187,13 +194,13 @@ public final class TcpConnections implements AutoCloseable {
         return all;
     }
 
-    /** The kernel filters by port, but not by address. */
+    /** Lists the connections to a remote port. The kernel cannot filter them by address. */
     private void list(int remotePort, BiConsumer<Connection, ByteBuffer> each) {
         byte[] filter = ByteBuffer.allocate(ID_BYTES)
                 .putShort((short) 0)
                 .putShort((short) remotePort)
                 .array();
-        // A socket that listens on all addresses has IPv4 peers in IPv6's list.
+        // A dual-stack socket lists its IPv4 connections under IPv6.
         for (int family : List.of(Linux.AF_INET, Linux.AF_INET6)) {
             int result = exchange(SOCK_DIAG_BY_FAMILY, NetlinkCodec.NLM_F_DUMP, family, filter, socket -> {
                 byte[] id = new byte[ID_BYTES];

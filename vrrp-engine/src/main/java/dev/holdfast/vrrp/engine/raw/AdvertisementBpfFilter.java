@@ -7,12 +7,9 @@ import java.util.Collection;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The classic BPF program that lets the advertisements of some virtual routers pass, or of all, except those of some
- * senders.
- */
+/** Builds the classic BPF program with which the kernel filters advertisements by sender and virtual router ID. */
 final class AdvertisementBpfFilter {
-    /** Where the sender is in the IP header. */
+    /** The offset of the source address in the IP header. */
     private static final int IPV4_SOURCE = 12;
 
     private static final int IPV6_SOURCE = 8;
@@ -20,11 +17,11 @@ final class AdvertisementBpfFilter {
     private AdvertisementBpfFilter() {}
 
     /**
-     * The program.
+     * Builds the program.
      *
-     * @param load leaves the virtual router id in the accumulator
-     * @param virtualRouterIds null: all
-     * @param blockedSenders blocked senders
+     * @param load the instructions that load the virtual router ID into the accumulator
+     * @param virtualRouterIds the IDs to accept, or null for all
+     * @param blockedSenders the source addresses to drop
      */
     static long[] program(long[] load, int @Nullable [] virtualRouterIds, Collection<IpAddress> blockedSenders) {
         LongStream.Builder program = LongStream.builder();

@@ -17,9 +17,9 @@ import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One advertisement, encoded once for each destination and sent many times; with an HMAC it is signed again each time.
- * The source address travels with each message, so that instances with different sources share a socket and the kernel
- * can't prefer a virtual address. Belongs to the thread that made it.
+ * An advertisement that is encoded once for each destination, and then sent repeatedly. If it has an HMAC, it is signed
+ * again each time. Each message specifies its source address, so that instances with different sources can share a
+ * socket, and so that the kernel cannot choose a VIP as the source. Use it only on the thread that created it.
  */
 public final class AdvertisementFrames implements AutoCloseable {
 
@@ -31,11 +31,11 @@ public final class AdvertisementFrames implements AutoCloseable {
     private final @Nullable HmacAuthentication hmac;
 
     /**
-     * How the advertisements are addressed.
+     * The addressing of an advertisement.
      *
      * @param source one of this host's addresses
-     * @param destinations the group or the peers; none: nothing is ever sent
-     * @param ifindex the interface to leave by
+     * @param destinations the multicast group or the unicast peers, which may be none
+     * @param ifindex the outgoing interface
      * @param hopLimit the TTL or hop limit to send with, 1..255
      * @param pseudoHeader whether the checksum of version 3 over IPv4 covers the pseudo-header
      * @param groupInChecksum whether the checksum uses the group instead of the peer
@@ -51,9 +51,7 @@ public final class AdvertisementFrames implements AutoCloseable {
     /**
      * Encodes an advertisement.
      *
-     * @param advertisement the content
-     * @param addressing the source and the destinations
-     * @param hmac what signs it; null if nothing does
+     * @param hmac signs the advertisement, or null to send it unsigned
      */
     public AdvertisementFrames(Advertisement advertisement, Addressing addressing, @Nullable HmacAuthentication hmac) {
         boolean signs = hmac != null && hmac.trailerLength() > 0;
@@ -103,7 +101,7 @@ public final class AdvertisementFrames implements AutoCloseable {
         };
     }
 
-    /** How many it goes to: the group, or each peer. */
+    /** Returns the number of destinations. */
     public int destinations() {
         return messages.length;
     }

@@ -11,7 +11,7 @@ import dev.holdfast.vrrp.wire.RejectReason;
 import java.lang.foreign.MemorySegment;
 import org.jspecify.annotations.Nullable;
 
-/** The IPv4 socket. Sent and received data include the IP header, raw(7). */
+/** A raw IPv4 socket. The data that it sends and receives includes the IP header; see raw(7). */
 sealed class Ipv4Socket extends RawSocket permits OwnerAdvertisementSocket {
     private final Ipv4Header header = new Ipv4Header();
     private final MemorySegment message = Layouts.message(arena, buffer, MemorySegment.NULL);
@@ -26,7 +26,7 @@ sealed class Ipv4Socket extends RawSocket permits OwnerAdvertisementSocket {
 
     @Override
     void configure() {
-        // Without this, a socket hears every group that anybody on this host has joined.
+        // By default, a socket receives the traffic of every group that any socket on this host has joined.
         set("IP_MULTICAST_ALL", Linux.IPPROTO_IP, Linux.IP_MULTICAST_ALL, 0);
         set("IP_HDRINCL", Linux.IPPROTO_IP, Linux.IP_HDRINCL, 1);
         set("IP_MULTICAST_LOOP", Linux.IPPROTO_IP, Linux.IP_MULTICAST_LOOP, 0);

@@ -10,8 +10,9 @@ import dev.holdfast.vrrp.wire.RejectReason;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The IPv6 socket. The data has no IP header; addresses and hop limit come as control messages, ipv6(7). The engine writes and verifies the checksum:
- * IPV6_CHECKSUM would make the kernel drop bad packets uncounted.
+ * A raw IPv6 socket. Its data has no IP header, so the destination and the hop limit arrive as control messages; see
+ * ipv6(7). The engine computes the checksum itself, because with IPV6_CHECKSUM the kernel would drop invalid packets
+ * before they could be counted.
  */
 final class Ipv6Socket extends RawSocket {
     private final Ipv6Layouts.ReceiveMessage inbox = new Ipv6Layouts.ReceiveMessage(arena, buffer);

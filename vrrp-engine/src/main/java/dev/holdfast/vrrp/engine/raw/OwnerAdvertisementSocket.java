@@ -10,8 +10,9 @@ import java.util.Collection;
 import java.util.stream.LongStream;
 
 /**
- * A packet socket, packet(7): it takes IPv4 datagrams before the kernel drops those whose source is an address of this
- * host. The owner of an address sends such advertisements while this host holds the address.
+ * A packet socket that receives the address owner's advertisements; see packet(7). The owner may send them from the VIP
+ * itself. While this host also has that VIP, the IP stack drops them because their source is a local address, but a
+ * packet socket sees them before that.
  */
 final class OwnerAdvertisementSocket extends Ipv4Socket {
     private static final int PROTOCOL_OFFSET = 9;
@@ -21,7 +22,7 @@ final class OwnerAdvertisementSocket extends Ipv4Socket {
     private final Collection<IpAddress> sources;
 
     OwnerAdvertisementSocket(Libc libc, int ifindex, Collection<IpAddress> sources) {
-        // Protocol 0 until the filter is there: nothing unwanted gets in before.
+        // With protocol 0, the socket receives nothing until it is bound, which happens after the filter is attached.
         super(
                 libc,
                 libc.socket(Linux.AF_PACKET, Linux.SOCK_DGRAM | Linux.SOCK_NONBLOCK | Linux.SOCK_CLOEXEC, 0),
@@ -39,7 +40,7 @@ final class OwnerAdvertisementSocket extends Ipv4Socket {
                 libc.bind(fd, Layouts.sockaddrLl(arena, Linux.ETH_P_IP, ifindex, ANY)));
     }
 
-    /** Accepts advertisements from these sources. Sources that don't fit into one program are left out. */
+    /** Accepts advertisements from these sources. Sources that do not fit into one program are left out. */
     static long[] program(Collection<IpAddress> sources) {
         int[] wanted = sources.stream()
                 .mapToInt(address -> (int) address.low())

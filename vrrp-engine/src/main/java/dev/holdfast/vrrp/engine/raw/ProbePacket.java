@@ -15,15 +15,18 @@ import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
 
 /**
- * A test packet between this host and another, on raw sockets. A raw socket gets its copy after the input firewall,
- * whoever owns the port. Each packet is valid for a firewall and useless for the owner: a TCP SYN that never becomes a
- * connection, a UDP datagram that VXLAN discards, or a VRRP message of type 0 for router 0.
+ * A packet that tests whether the firewalls between two hosts allow a protocol and port. It is sent and received on raw
+ * sockets, which get a copy of each packet that passes the input firewall, even if another program uses the port.
+ *
+ * <p>The packet looks valid to a firewall, but has no effect on that program. It is a TCP SYN that never becomes a
+ * connection, a UDP datagram that VXLAN discards, or a VRRP message with type 0 and virtual router ID 0. A
+ * <em>mark</em> in the packet lets the receiver recognize it.
  *
  * @param protocol TCP, UDP or VRRP
  * @param port the destination port; 0 for VRRP
- * @param size of the whole IP packet; 0 for the smallest
+ * @param size the size of the whole IP packet, or 0 for the minimum
  * @param ifindex the interface; 0 for any
- * @param local this host's address; for a group it may be the unspecified one
+ * @param local this host's address, which may be unspecified if {@code remote} is a multicast group
  * @param remote the other host, or a group
  */
 public record ProbePacket(int protocol, int port, int size, int ifindex, IpAddress local, IpAddress remote) {
@@ -32,15 +35,15 @@ public record ProbePacket(int protocol, int port, int size, int ifindex, IpAddre
     private static final short TCP_SYN = 0x5002;
     private static final int RECEIVE_BUFFER = 8192;
 
-    /** Above the ports that Linux gives to connections. */
+    /** The first source port, which is above Linux's range of ephemeral ports. */
     private static final int FIRST_SOURCE_PORT = 61000;
 
-    /** Whether a VRRP message is such a packet. */
+    /** Returns whether a VRRP message is a probe. */
     public static boolean isProbe(ByteBuffer message) {
         return message.remaining() == MIN_LENGTH && message.getInt(message.position()) == VRRP_START;
     }
 
-    /** Sends one with that mark. Returns 0 or -errno; EPERM means that this host's firewall dropped it. */
+    /** Sends the packet with a mark, and returns 0 or -errno. EPERM means that this host's firewall dropped it. */
     public int send(int mark) {
         try (Arena arena = Arena.ofConfined()) {
             Libc libc = new Libc(arena);
@@ -74,7 +77,7 @@ public record ProbePacket(int protocol, int port, int size, int ifindex, IpAddre
                 check(Bpf.attach(libc, fd, Bpf.DROP));
                 MemorySegment ignored = arena.allocate(1);
                 while (libc.recv(fd, ignored, 0) >= 0) {
-                    // It came before the filter.
+                    // Discard the packets that arrived before the filter was attached.
                 }
                 libc.setsockopt(fd, Linux.SOL_SOCKET, Linux.SO_RCVBUFFORCE, RECEIVE_BUFFER);
                 check(libc.setsockopt(fd, Linux.SOL_SOCKET, Linux.SO_BINDTOIFINDEX, ifindex));
@@ -112,7 +115,7 @@ public record ProbePacket(int protocol, int port, int size, int ifindex, IpAddre
             this.fd = fd;
         }
 
-        /** Whether the packet has arrived. Does not block. */
+        /** Returns whether the packet has arrived. Does not block. */
         public synchronized boolean arrived() {
             try (Arena arena = Arena.ofConfined()) {
                 // The first call may report an ICMP error instead.
@@ -137,7 +140,7 @@ public record ProbePacket(int protocol, int port, int size, int ifindex, IpAddre
         }
     }
 
-    /** TCP's sequence number, or the place behind the headers of UDP and VXLAN. */
+    /** Returns the offset of the mark, which is TCP's sequence number, or else follows the UDP and VXLAN headers. */
     private int markOffset() {
         return protocol == Linux.IPPROTO_TCP ? 4 : 16;
     }
@@ -151,7 +154,7 @@ public record ProbePacket(int protocol, int port, int size, int ifindex, IpAddre
         boolean tcp = protocol == Linux.IPPROTO_TCP;
         packet.putShort(0, (short) (FIRST_SOURCE_PORT + (mark & 0xFFF))).putShort(2, (short) port);
         packet.putShort(tcp ? 12 : 4, tcp ? TCP_SYN : (short) length);
-        // Connection tracking calls a packet with a wrong checksum invalid (RFC 1071).
+        // Connection tracking classifies a packet with a wrong checksum (RFC 1071) as invalid.
         int sum = protocol + length + sum(local.toBytes()) + sum(remote.toBytes()) + sum(packet.array());
         return packet.putShort(tcp ? 16 : 6, (short) ~(sum % 0xFFFF)).array();
     }

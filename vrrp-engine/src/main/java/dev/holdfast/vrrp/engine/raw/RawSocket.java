@@ -16,26 +16,27 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A non-blocking socket of protocol 112 that receives and sends on one interface, for all virtual routers there.
- * Belongs to the thread that opened it.
+ * A non-blocking raw socket for VRRP (IP protocol 112), which all virtual routers on one interface share. Use it only
+ * on the thread that opened it.
  */
 public abstract sealed class RawSocket implements ReceivedDatagram, AutoCloseable permits Ipv4Socket, Ipv6Socket {
-    /** An IPv4 header with options, 255 addresses and a trailer, with room to spare. */
+    /** The size of the read buffer, which is enough for an IPv4 advertisement with 255 addresses and a trailer. */
     private static final int MAX_DATAGRAM = 2048;
 
     /** Room for 255 instances that advertise at the same moment, several times over. */
     private static final int RECEIVE_BUFFER = 1024 * 1024;
 
     /**
-     * Advertisements that wait for a dead peer's MAC count against the socket, up to 208 KiB for each peer (unres_qlen_bytes).
-     * That is the whole default buffer. This limit leaves room beside dozens of dead peers, and reserves no memory.
+     * Packets that are waiting for ARP to resolve a dead peer count against the send buffer, with up to 208 KiB per
+     * peer (unres_qlen_bytes). That alone would fill the default buffer. This limit allows for dozens of dead peers,
+     * and does not reserve any memory.
      */
     private static final int SEND_BUFFER = 8 * 1024 * 1024;
 
-    /** Internetwork control (RFC 9568 section 5.1.1 leaves it open, keepalived does the same). */
+    /** The traffic class "internetwork control", which keepalived also uses. RFC 9568 does not specify one. */
     static final int TRAFFIC_CLASS_CONTROL = 0xC0;
 
-    /** The highest priority that queueing disciplines know without CAP_NET_ADMIN. */
+    /** The highest SO_PRIORITY that can be set without CAP_NET_ADMIN. */
     private static final int PRIORITY_CONTROL = 6;
 
     final Libc libc;
@@ -59,12 +60,9 @@ public abstract sealed class RawSocket implements ReceivedDatagram, AutoCloseabl
     }
 
     /**
-     * Opens one.
+     * Opens a socket that sends and receives on an interface.
      *
-     * @param libc system calls
-     * @param family whose packets
-     * @param ifindex the interface
-     * @throws SystemCallException if the kernel refuses; nothing stays open then
+     * @throws SystemCallException if a system call fails, in which case nothing is left open
      */
     public static RawSocket open(Libc libc, IpFamily family, int ifindex) {
         RawSocket socket = switch (family) {
@@ -87,10 +85,11 @@ public abstract sealed class RawSocket implements ReceivedDatagram, AutoCloseabl
     }
 
     /**
-     * Opens a receive-only socket for IPv4 advertisements whose source is an address of this host. The kernel drops them before a raw socket sees them.
+     * Opens a receive-only socket for IPv4 advertisements whose source is an address of this host. The kernel drops
+     * them before a raw socket sees them.
      *
      * @param sources the addresses
-     * @throws SystemCallException if the kernel refuses; nothing stays open then
+     * @throws SystemCallException if a system call fails, in which case nothing is left open
      */
     public static RawSocket openForLocalSources(Libc libc, int ifindex, Collection<IpAddress> sources) {
         RawSocket socket = new OwnerAdvertisementSocket(libc, ifindex, sources);
@@ -107,7 +106,7 @@ public abstract sealed class RawSocket implements ReceivedDatagram, AutoCloseabl
     /**
      * Opens a send-only socket, which may use source addresses of other links.
      *
-     * @throws SystemCallException if the kernel refuses; nothing stays open then
+     * @throws SystemCallException if a system call fails, in which case nothing is left open
      */
     public static RawSocket openToSend(Libc libc, IpFamily family, int ifindex) {
         RawSocket socket = open(libc, family, ifindex);
@@ -125,10 +124,10 @@ public abstract sealed class RawSocket implements ReceivedDatagram, AutoCloseabl
         }
     }
 
-    /** Sets the family's options: hop limit, only joined groups, no multicast loopback. */
+    /** Sets the socket options that are specific to the address family. */
     abstract void configure();
 
-    /** Joins or leaves a group on the interface; the result of setsockopt. */
+    /** Joins or leaves a multicast group on the interface, and returns 0 or -errno. */
     abstract int membership(IpAddress group, boolean member);
 
     final void set(String option, int level, int name, int value) {
@@ -136,9 +135,9 @@ public abstract sealed class RawSocket implements ReceivedDatagram, AutoCloseabl
     }
 
     /**
-     * Joins these groups and leaves all others. It is safe to call again. A send-only socket joins none.
+     * Joins these multicast groups, and leaves all others. A send-only socket joins none.
      *
-     * @throws SystemCallException if the kernel refuses
+     * @throws SystemCallException if a system call fails
      */
     public final void setGroups(Set<IpAddress> groups) {
         if (sendOnly) {
@@ -154,33 +153,33 @@ public abstract sealed class RawSocket implements ReceivedDatagram, AutoCloseabl
     }
 
     /**
-     * Makes the kernel drop unwanted packets, if it can. That costs a tenth of reading them.
+     * Attaches a filter, so that the kernel drops unwanted packets, which takes a tenth of the CPU time of reading
+     * them. A failure is ignored.
      *
-     * @param virtualRouterIds whose advertisements are heard; null: all
-     * @param blockedSenders blocked senders
+     * @param virtualRouterIds the IDs to accept, or null for all
+     * @param blockedSenders the source addresses to drop
      */
     public final void setFilter(int @Nullable [] virtualRouterIds, Collection<IpAddress> blockedSenders) {
         Bpf.attach(libc, fd, AdvertisementBpfFilter.program(loadVirtualRouterId(), virtualRouterIds, blockedSenders));
     }
 
-    /** The BPF instructions that load the virtual router id, from where the family's sockets see a packet. */
+    /** Returns the BPF instructions that load the virtual router ID, whose offset depends on the address family. */
     abstract long[] loadVirtualRouterId();
 
-    /** The descriptor to watch for input. */
+    /** Returns the descriptor to watch for input. */
     public final int fd() {
         return fd;
     }
 
-    /** The interface it was opened on. */
     @Override
     public final int ifindex() {
         return ifindex;
     }
 
     /**
-     * Takes the next datagram into {@link #datagram()}.
+     * Reads the next packet into {@link #datagram()}.
      *
-     * @return its length, or -1 if none is waiting, or the socket had an error to report
+     * @return the packet's length, or -1 if none is queued or the socket reported an error
      */
     public abstract int receive();
 
@@ -190,14 +189,14 @@ public abstract sealed class RawSocket implements ReceivedDatagram, AutoCloseabl
     }
 
     /**
-     * Checks the IP header of what was received, except the hop limit, and leaves the VRRP message in {@link
-     * #datagram()}.
+     * Validates the received packet's IP header, except for the hop limit, and narrows {@link #datagram()} to the VRRP
+     * message.
      *
      * @return null if it is valid, else TRUNCATED, IP_HEADER or FRAGMENT
      */
     public abstract @Nullable RejectReason readHeader();
 
-    /** What {@link #receive} took last; always the same buffer. */
+    /** Returns the last received packet, always in the same buffer. */
     @Override
     public final ByteBuffer datagram() {
         return bytes;

@@ -2,26 +2,25 @@ package dev.holdfast.vrrp.engine.raw;
 
 import java.nio.ByteBuffer;
 
-/** A datagram that has just arrived; valid until the next one. An address is two numbers, so that reading allocates nothing. */
+/**
+ * A received packet, which is only valid until the next one is read. Addresses are returned as two 64-bit halves, so
+ * that a packet flood allocates no memory.
+ */
 public interface ReceivedDatagram {
-    /** The interface that it arrived on. */
+    /** Returns the index of the interface on which the packet arrived. */
     int ifindex();
 
-    /** The upper half of the sender's address. */
     long sourceHigh();
 
-    /** Its lower half. */
     long sourceLow();
 
-    /** The upper half of the address that it was sent to. */
     long destinationHigh();
 
-    /** Its lower half. */
     long destinationLow();
 
-    /** The TTL or hop limit that it arrived with. */
+    /** Returns the TTL or hop limit with which the packet arrived. */
     int hopLimit();
 
-    /** The VRRP message. */
+    /** Returns the VRRP message, between the buffer's position and its limit. */
     ByteBuffer datagram();
 }

@@ -1,6 +1,4 @@
-/**
- * Raw sockets of protocol 112: hearing and sending advertisements without allocating.
- */
+/** The raw sockets that send and receive VRRP packets (IP protocol 112) and firewall probes. */
 @NullMarked
 package dev.holdfast.vrrp.engine.raw;
 

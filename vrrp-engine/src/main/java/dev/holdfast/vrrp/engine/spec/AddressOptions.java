@@ -4,15 +4,16 @@ import dev.holdfast.vrrp.net.IpAddress;
 import java.util.Optional;
 
 /**
- * Where and how a virtual address is put on the host, as with {@code ip address add}.
+ * The options with which a VIP is added to the host, as in {@code ip address add}.
  *
- * @param device the interface it goes on; empty: the instance's own
- * @param track whether the instance is in FAULT while that device is missing or down; means nothing without a device
- * @param label the name that old tools show it under, at most 15 characters; IPv4 only
- * @param scope RT_SCOPE_* of rtnetlink(7), 0..255: 0 global, 200 site, 253 link, 254 host, 255 nowhere; IPv4 only
- * @param broadcast the broadcast address of its subnet; empty: none; IPv4 only
- * @param prefixRoute whether the kernel makes a route to its subnet
- * @param deprecated whether the host avoids it as a source address (RFC 4862 section 5.5.4); empty: only an IPv6 /128 is deprecated, as in keepalived
+ * @param device the interface for the VIP, or empty for the instance's interface
+ * @param track whether the instance is in FAULT while {@code device} is missing or down
+ * @param label the alias that tools such as ifconfig show, of at most 15 characters (IPv4 only)
+ * @param scope the RT_SCOPE_* value of rtnetlink(7), for example 0 for global or 253 for link (IPv4 only)
+ * @param broadcast the subnet's broadcast address, if any (IPv4 only)
+ * @param prefixRoute whether the kernel adds a route to the VIP's subnet
+ * @param deprecated whether the host avoids the VIP as a source address (RFC 4862 section 5.5.4). If this is empty,
+ *     only an IPv6 /128 is deprecated, as in keepalived
  */
 public record AddressOptions(
         Optional<String> device,
@@ -28,12 +29,12 @@ public record AddressOptions(
     private static final AddressOptions NONE = new AddressOptions(
             Optional.empty(), true, Optional.empty(), GLOBAL, Optional.empty(), true, Optional.empty());
 
-    /** On the instance's interface, of global scope, without label and broadcast address. */
+    /** Returns the defaults: the instance's interface, global scope, and no label or broadcast address. */
     public static AddressOptions none() {
         return NONE;
     }
 
-    /** The same on another interface. */
+    /** Returns a copy with the given device. */
     public AddressOptions on(String other) {
         return new AddressOptions(Optional.of(other), track, label, scope, broadcast, prefixRoute, deprecated);
     }

@@ -3,22 +3,21 @@ package dev.holdfast.vrrp.engine.spec;
 import java.time.Duration;
 
 /**
- * How an instance announces its addresses while it is MASTER: by gratuitous ARP and by unsolicited neighbor
- * advertisements. A burst announces each address {@code repeat} times.
+ * The settings for a MASTER's gratuitous ARP and unsolicited neighbor advertisements, which are sent in bursts. The
+ * names in parentheses are keepalived's equivalents.
  *
- * @param repeat how often a burst announces it after the role was taken, 1..1000; keepalived's {@code
- *     garp_master_repeat}
- * @param delay from that burst to a second one, for neighbors that missed the first (a switch port that was still
- *     learning, a host that booted); 0: no second one; {@code garp_master_delay}
- * @param spacing between two of a burst, so that a short outage doesn't lose them all; 0: all at once, as in keepalived
- * @param lowerPriorityRepeat the same as {@code repeat} after the advertisement of another MASTER that loses against this one,
- *     0..1000; 0: not at all; {@code garp_lower_prio_repeat}
- * @param lowerPriorityDelay from that burst to a second one; {@code garp_lower_prio_delay}
- * @param refresh how long after the last announcement they are announced again; 0: not at all; {@code
- *     garp_master_refresh}
- * @param refreshRepeat how often that announces it, 1..1000; {@code garp_master_refresh_repeat}
- * @param arpInterval the least time between two gratuitous ARPs on one interface; {@code vrrp_garp_interval}
- * @param naInterval the least time between two neighbor advertisements on one interface; {@code vrrp_gna_interval}
+ * @param repeat the number of announcements in a burst after a failover, 1..1000 ({@code garp_master_repeat})
+ * @param delay the time until a second burst, or 0 for none. It reaches neighbors that missed the first, for example
+ *     because a switch port was not forwarding yet ({@code garp_master_delay})
+ * @param spacing the time between the announcements of a burst, so that a short outage cannot lose all of them. With 0,
+ *     they are sent back to back, as in keepalived
+ * @param lowerPriorityRepeat the number of announcements after an advertisement from a lower-priority MASTER, 0..1000
+ *     ({@code garp_lower_prio_repeat})
+ * @param lowerPriorityDelay the time from that burst to a second one ({@code garp_lower_prio_delay})
+ * @param refresh the time from the last announcement to a refresh, or 0 for none ({@code garp_master_refresh})
+ * @param refreshRepeat the number of announcements in a refresh, 1..1000 ({@code garp_master_refresh_repeat})
+ * @param arpInterval the minimum time between gratuitous ARPs on an interface ({@code vrrp_garp_interval})
+ * @param naInterval the minimum time between neighbor advertisements on an interface ({@code vrrp_gna_interval})
  */
 public record AnnounceSpec(
         int repeat,
@@ -33,16 +32,16 @@ public record AnnounceSpec(
     /** The largest number of repetitions. */
     public static final int MAX_REPEAT = 1000;
 
-    /** The longest of {@link #delay}, {@link #lowerPriorityDelay} and {@link #refresh}. */
+    /** The maximum for {@link #delay}, {@link #lowerPriorityDelay} and {@link #refresh}. */
     public static final Duration MAX_DELAY = Duration.ofDays(1);
 
-    /** The longest of {@link #spacing}, {@link #arpInterval} and {@link #naInterval}. */
+    /** The maximum for {@link #spacing}, {@link #arpInterval} and {@link #naInterval}. */
     public static final Duration MAX_INTERVAL = Duration.ofSeconds(10);
 
     /**
-     * The defaults of keepalived, with two differences. A burst is spread over half a second. And a refresh is sent
-     * every second: after a network split, the winning MASTER may never hear the other one, whose MAC would then stay
-     * in the neighbors' caches.
+     * keepalived's defaults, except that a burst is spread over half a second, and that a refresh is sent every second.
+     * The refresh matters after a network partition: the remaining MASTER may never hear the other one, whose MAC
+     * address would otherwise stay in the neighbors' caches.
      */
     public static final AnnounceSpec DEFAULT = new AnnounceSpec(
             5,
@@ -55,7 +54,7 @@ public record AnnounceSpec(
             Duration.ZERO,
             Duration.ZERO);
 
-    /** @throws IllegalArgumentException if a value is outside of its range; the message says which are accepted */
+    /** @throws IllegalArgumentException if a value is outside of its range */
     public AnnounceSpec {
         requireRepeat("repeat", repeat, 1);
         requireRepeat("lower-priority repeat", lowerPriorityRepeat, 0);

@@ -6,12 +6,12 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * All that the engine is to run on this host.
+ * The complete configuration of the engine on this host.
  *
- * @param instances names are unique, and so are (interface, family, virtual router id)
- * @param groups which of them move together
- * @param startupDelay how long after the first {@code VrrpEngine.apply} all instances only listen, 0 or more; ignored once it has ended
- * @param linkDelays by the name of the interface
+ * @param instances the instances, whose names and {@linkplain InstanceSpec#id IDs} must be unique
+ * @param groups the sync groups
+ * @param startupDelay how long the instances only listen after the first configuration is applied
+ * @param linkDelays the up and down delays, by interface name
  */
 public record EngineSpec(
         List<InstanceSpec> instances,
@@ -24,7 +24,7 @@ public record EngineSpec(
         linkDelays = Map.copyOf(linkDelays);
     }
 
-    /** The delays, each {@linkplain LinkDelay#limitedFor limited} by the instances on its interface. */
+    /** Returns the link delays, each {@linkplain LinkDelay#limitedFor limited} by the instances on its interface. */
     public Map<String, LinkDelay> effectiveLinkDelays() {
         Map<String, LinkDelay> limited = new HashMap<>(linkDelays);
         instances.forEach(spec -> limited.computeIfPresent(spec.interfaceName(), (_, delay) -> delay.limitedFor(spec)));
@@ -32,11 +32,10 @@ public record EngineSpec(
     }
 
     /**
-     * A sync group as configured: instances that are MASTER together or not at all; see
-     * {@link dev.holdfast.vrrp.policy.SyncGroup}.
+     * The configuration of a {@link dev.holdfast.vrrp.policy.SyncGroup}.
      *
-     * @param name unique among the groups of this host
-     * @param members names of instances, one at least; each is in one group at most
+     * @param name a name that is unique among this host's groups
+     * @param members the names of one or more instances, which must not belong to another group
      */
     public record GroupSpec(String name, List<String> members) {
         public GroupSpec {

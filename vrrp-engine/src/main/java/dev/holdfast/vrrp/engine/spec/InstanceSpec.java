@@ -15,36 +15,35 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One VRRP instance as configured. The engine compares specs to see what a reload changed.
+ * The configuration of one VRRP instance. The engine compares specs to find out what a reload has changed.
  *
- * @param name unique among the instances of this host
- * @param interfaceName the network interface that advertisements use and that holds the addresses; it may appear later
+ * @param name a name that is unique among this host's instances
+ * @param interfaceName the interface for the advertisements and the VIPs, which does not have to exist yet
  * @param virtualRouterId 1..255
- * @param version the protocol's version; IPv6 implies 3
+ * @param version the protocol version, which must be 3 for IPv6
  * @param family the family of the advertisements and of the advertised addresses
- * @param priority 1..255; 255 is the owner of the addresses
+ * @param priority 1..255, where 255 marks the address owner
  * @param advertisementInterval version 2: whole seconds 1..255; version 3: 10 ms..40.95 s in steps of 10 ms
- * @param downTimerAdvertisements after how many missed advertisements, and the skew, a BACKUP takes over, 1..100
- * @param initialState BACKUP or MASTER; MASTER marks the preferred holder, which always preempts, without a delay. With
- *     either value, every router except the owner starts as BACKUP
- * @param preempt whether a higher priority takes the role from a running MASTER
- * @param preemptDelay how long to wait before that, 0..1000 s
- * @param addresses the virtual addresses that advertisements carry, in the order of the configuration
- * @param excludedAddresses held like the others and not advertised
+ * @param downTimerAdvertisements the number of missed advertisements after which a BACKUP takes over, 1..100
+ * @param initialState BACKUP, or MASTER for the preferred host, which always preempts without a delay. In both cases,
+ *     every router except the address owner starts as BACKUP
+ * @param preempt whether to take over from a MASTER with a lower priority
+ * @param preemptDelay how long to wait before preempting, 0..1000 s
+ * @param addresses the advertised VIPs, in the order of the configuration
+ * @param excludedAddresses further VIPs, which fail over with the others but are not listed in advertisements
  * @param transport multicast or unicast
  * @param authentication version 2 only; none for version 3
  * @param promoteSecondaries whether promote_secondaries is set on the interfaces of its addresses while the instance
  *     runs
- * @param followsInterface whether the instance is in FAULT while its interface is down or without a carrier
- * @param vipLifetime how long the kernel keeps the addresses without a renewal, whole seconds; zero: for ever
- * @param announcements how the addresses are announced
- * @param hmac signs and verifies the advertisements, of either version
- * @param rivals how a MASTER answers other MASTERs
- * @param receiveChecks what else is checked of advertisements
- * @param v3ChecksumAsV2 whether the checksum of version 3 over IPv4 leaves out the pseudo-header, as some routers want
- *     it
- * @param number as in {@link RouterId}
- * @param virtualMac the Ethernet address that moves with the addresses; empty: they are at the interface's own
+ * @param followsInterface whether the instance is in FAULT while its interface is down or has no carrier
+ * @param vipLifetime how long the kernel keeps a VIP that is not renewed, in whole seconds, or zero for no limit
+ * @param announcements the settings for gratuitous ARP and unsolicited neighbor advertisements
+ * @param hmac the settings for signing and verifying advertisements, if any
+ * @param rivals how a MASTER responds to other MASTERs
+ * @param receiveChecks the optional checks of received advertisements
+ * @param v3ChecksumAsV2 whether the version 3 checksum over IPv4 omits the pseudo-header, as some routers require
+ * @param number distinguishes instances that share a virtual router ID; see {@link RouterId}
+ * @param virtualMac the MAC address that fails over with the VIPs, or empty to use the interface's own
  */
 public record InstanceSpec(
         String name,
@@ -77,7 +76,7 @@ public record InstanceSpec(
         excludedAddresses = List.copyOf(excludedAddresses);
     }
 
-    /** The same instance, whose advertisements go to other peers or are signed in another way. */
+    /** Returns a copy with another transport and other HMAC settings. */
     public InstanceSpec with(Transport newTransport, Optional<HmacSettings> newHmac) {
         return new InstanceSpec(
                 name,
@@ -107,17 +106,17 @@ public record InstanceSpec(
                 virtualMac);
     }
 
-    /** The identity of the virtual router, independent of the name; unique on a host. */
+    /** Returns the virtual router's identity, which is unique on a host and independent of the instance's name. */
     public RouterId id() {
         return new RouterId(interfaceName, family, virtualRouterId, number);
     }
 
-    /** The advertised addresses, then the excluded ones. */
+    /** Returns the advertised VIPs, followed by the excluded ones. */
     public Stream<VipAddress> allAddresses() {
         return Stream.concat(addresses.stream(), excludedAddresses.stream());
     }
 
-    /** The interface that one of its addresses goes on: the one that the address names, or that of the virtual MAC. */
+    /** Returns the interface for a VIP: its own device if it has one, or else the virtual MAC's or the instance's. */
     public String deviceOf(VipAddress vip) {
         return vip.options()
                 .device()
@@ -126,8 +125,8 @@ public record InstanceSpec(
     }
 
     /**
-     * The interface on which to watch for other holders of an address. With a virtual MAC it is the parent: a switch
-     * would not deliver another MASTER's answer to the shared MAC.
+     * Returns the interface on which to detect conflicts for a VIP. This is never the virtual MAC's interface, because
+     * a switch would not forward another MASTER's response to a MAC address that both hosts use.
      */
     public String conflictDeviceOf(VipAddress vip) {
         return vip.options().device().orElse(interfaceName);
@@ -149,15 +148,15 @@ public record InstanceSpec(
     }
 
     /**
-     * Master_Down_Interval, rounded up to whole seconds. A dead or hung MASTER then loses its addresses about when another router takes them, and a
-     * healthy one keeps them.
+     * Returns the default VIP lifetime, which is Master_Down_Interval rounded up to whole seconds. A MASTER that has
+     * crashed or hangs then loses its VIPs at about the time that another router takes over.
      */
     public static Duration automaticVipLifetime(VrrpVersion version, int priority, Duration advertisementInterval) {
         long nanos = TimerMath.masterDownNanos(version, priority, advertisementInterval.toNanos());
         return Duration.ofSeconds(Math.ceilDiv(nanos, 1_000_000_000L));
     }
 
-    /** Starts with the defaults: version 2 over IPv4, priority 100, one advertisement a second, multicast, preempting. */
+    /** Returns a builder with the defaults: version 2, IPv4 multicast, priority 100, a 1 s interval, and preemption. */
     public static Builder builder(String name, String interfaceName, int virtualRouterId) {
         return new Builder(name, interfaceName, virtualRouterId);
     }
@@ -272,7 +271,7 @@ public record InstanceSpec(
             return this;
         }
 
-        /** Without it, {@link #automaticVipLifetime}. */
+        /** Overrides the {@link #automaticVipLifetime}. */
         public Builder vipLifetime(Duration value) {
             vipLifetime = value;
             return this;
@@ -339,22 +338,23 @@ public record InstanceSpec(
     }
 
     /**
-     * How a MASTER answers the advertisements of another one; see {@link dev.holdfast.vrrp.fsm.RouterSettings}.
+     * How a MASTER responds to another MASTER's advertisements; see {@link dev.holdfast.vrrp.fsm.RouterSettings}.
      *
      * @param lowerPriorityNoAdvertisement send no advertisement in reply to a lower priority
      * @param higherPrioritySendAdvertisement send a last advertisement in reply to a higher priority
      */
     public record RivalPolicy(boolean lowerPriorityNoAdvertisement, boolean higherPrioritySendAdvertisement) {
-        /** Answers every other MASTER, also one that wins. */
+        /** Responds to every other MASTER, including one with a higher priority. */
         public static final RivalPolicy DEFAULT = new RivalPolicy(false, true);
     }
 
     /**
-     * Optional checks of received advertisements.
+     * The optional checks of received advertisements.
      *
-     * @param strict refuse advertisements with a different address list or a destination other than the group; otherwise a
-     *     different list is only reported
-     * @param skipKnownSender the addresses are not compared again in an advertisement of the router that sent the last one
+     * @param strict whether to reject advertisements that list different VIPs or were not sent to the multicast group.
+     *     Otherwise, a different list is only reported
+     * @param skipKnownSender whether to skip comparing the VIPs if the sender is the same as that of the last
+     *     advertisement
      */
     public record ReceiveChecks(boolean strict, boolean skipKnownSender) {
         /** Compares the addresses of every advertisement and only reports differences. */

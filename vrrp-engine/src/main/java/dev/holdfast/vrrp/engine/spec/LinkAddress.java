@@ -3,12 +3,12 @@ package dev.holdfast.vrrp.engine.spec;
 import dev.holdfast.vrrp.net.IpAddress;
 
 /**
- * The identity of an address. Link-local addresses differ per link; all others are the same everywhere.
+ * An IP address as a key for comparisons. The same link-local address on two interfaces counts as two addresses, while
+ * for any other address the interface is irrelevant.
  *
- * @param interfaceName of a link-local address; else empty, whatever it was made with
+ * @param interfaceName the interface of a link-local address. For other addresses, it is replaced by an empty string
  */
 public record LinkAddress(String interfaceName, IpAddress address) {
-    /** Forgets the interface where it does not matter. */
     public LinkAddress {
         interfaceName = address.isLinkLocal() ? interfaceName : "";
     }

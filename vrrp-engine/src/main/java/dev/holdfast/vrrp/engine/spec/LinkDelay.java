@@ -3,13 +3,13 @@ package dev.holdfast.vrrp.engine.spec;
 import java.time.Duration;
 
 /**
- * How long a change of an interface's carrier must last before it counts.
+ * How long a change of an interface's state must last before the instances react to it.
  *
- * @param down for a lost carrier
- * @param up for an interface that comes up
+ * @param down the delay after the carrier is lost
+ * @param up the delay after the interface comes up
  */
 public record LinkDelay(Duration down, Duration up) {
-    /** Every change counts at once. */
+    /** Applies every change immediately. */
     public static final LinkDelay NONE = new LinkDelay(Duration.ZERO, Duration.ZERO);
 
     /**

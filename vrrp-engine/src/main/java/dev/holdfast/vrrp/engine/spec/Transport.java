@@ -7,19 +7,19 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 
-/** How advertisements travel. */
+/** Whether advertisements are sent by multicast or by unicast. */
 public sealed interface Transport {
-    /** The source address to send from; empty for the interface's own (its first one that is not a virtual address). */
+    /** Returns the configured source address, or empty to use the interface's first address that is not a VIP. */
     Optional<IpAddress> source();
 
-    /** The addresses of the peers; none for multicast. */
+    /** Returns the addresses of the unicast peers, or an empty list for multicast. */
     default List<IpAddress> peerAddresses() {
         return this instanceof Unicast unicast
                 ? unicast.peers().stream().map(Peer::address).toList()
                 : List.of();
     }
 
-    /** Whether two instances with the same virtual router id would receive each other's advertisements. */
+    /** Returns whether two instances with the same virtual router ID would receive each other's advertisements. */
     default boolean overlaps(Transport other) {
         return this instanceof Multicast
                 ? other instanceof Multicast
@@ -27,18 +27,17 @@ public sealed interface Transport {
     }
 
     /**
-     * To a group that all routers of the link listen to.
+     * Sends advertisements to a multicast group.
      *
-     * @param source the address to send from
-     * @param group empty for that of all VRRP routers: 224.0.0.18 or ff02::12
+     * @param group the group, or empty for the standard one, which is 224.0.0.18 or ff02::12
      */
     record Multicast(Optional<IpAddress> source, Optional<IpAddress> group) implements Transport {
-        /** To the group of all VRRP routers. */
+        /** Uses the standard group. */
         public Multicast(Optional<IpAddress> source) {
             this(source, Optional.empty());
         }
 
-        /** The group that is meant for a family. */
+        /** Returns the configured group, or else the standard one of the address family. */
         public IpAddress group(IpFamily family) {
             return group.orElse(
                     switch (family) {
@@ -49,14 +48,12 @@ public sealed interface Transport {
     }
 
     /**
-     * To each peer separately. An empty list of peers stays unicast: it never turns into multicast.
+     * Sends an advertisement to each peer. Unlike in keepalived, an empty list does not fall back to multicast.
      *
-     * @param source the address to send from
-     * @param peers the other routers
      * @param hopLimit the TTL or hop limit to send with, 1..255
-     * @param peersOnly whether to refuse senders that are not peers; if false, their advertisements may arrive with any TTL
-     * @param oldChecksum whether the checksum of version 3 over IPv4 has the group in the place of the peer, as
-     *     keepalived up to 1.3.6 wants it
+     * @param peersOnly whether to reject senders that are not peers. If false, they are accepted with any TTL
+     * @param oldChecksum whether the version 3 checksum over IPv4 is computed with the multicast group instead of the
+     *     peer's address, as keepalived up to 1.3.6 requires
      */
     record Unicast(Optional<IpAddress> source, List<Peer> peers, int hopLimit, boolean peersOnly, boolean oldChecksum)
             implements Transport {
@@ -64,21 +61,20 @@ public sealed interface Transport {
             peers = List.copyOf(peers);
         }
 
-        /** To peers on the same link. */
+        /** Uses peers on the same link, and rejects all other senders. */
         public Unicast(Optional<IpAddress> source, List<IpAddress> peers) {
             this(source, peers.stream().map(Peer::new).toList(), Advertisement.HOP_LIMIT, true, false);
         }
     }
 
     /**
-     * One of the other routers.
+     * A unicast peer.
      *
-     * @param address where it is
-     * @param minHopLimit the least TTL or hop limit that its advertisements may arrive with, 0..255
-     * @param maxHopLimit the largest; at least {@code minHopLimit}
+     * @param minHopLimit the lowest TTL or hop limit to accept from the peer, 0..255
+     * @param maxHopLimit the highest TTL or hop limit to accept from the peer
      */
     record Peer(IpAddress address, int minHopLimit, int maxHopLimit) {
-        /** A peer on the same link: forwarded packets are refused (RFC 5082). */
+        /** Creates a peer on the same link, whose packets are rejected if they were routed (RFC 5082). */
         public Peer(IpAddress address) {
             this(address, Advertisement.HOP_LIMIT, Advertisement.HOP_LIMIT);
         }

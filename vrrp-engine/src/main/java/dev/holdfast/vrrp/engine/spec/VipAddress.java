@@ -5,11 +5,9 @@ import dev.holdfast.vrrp.net.IpFamily;
 import dev.holdfast.vrrp.net.IpPrefix;
 
 /**
- * An address that moves with the MASTER.
+ * A virtual IP (VIP), which is assigned to whichever host is MASTER.
  *
- * @param address the address
  * @param prefixLength 0..32, or 0..128 for IPv6
- * @param options where and how it is put on the host
  */
 public record VipAddress(IpAddress address, int prefixLength, AddressOptions options) {
     private static final int IPV6_HOST = 128;
@@ -22,9 +20,9 @@ public record VipAddress(IpAddress address, int prefixLength, AddressOptions opt
     }
 
     /**
-     * Reads {@code ADDRESS} or {@code ADDRESS/PREFIX}; without a prefix it is a host address (/32, /128), as in keepalived.
+     * Parses {@code ADDRESS} or {@code ADDRESS/PREFIX}. As in keepalived, the prefix defaults to /32 or /128.
      *
-     * @throws IllegalArgumentException if the text is neither
+     * @throws IllegalArgumentException if the text has neither form
      */
     public static VipAddress parse(String text) {
         int slash = text.indexOf('/');
@@ -39,22 +37,22 @@ public record VipAddress(IpAddress address, int prefixLength, AddressOptions opt
         return new VipAddress(IpAddress.parse(text.substring(0, slash)), Integer.parseInt(prefix));
     }
 
-    /** On the instance's interface, with no other option. */
+    /** Creates a VIP with the default options. */
     public VipAddress(IpAddress address, int prefixLength) {
         this(address, prefixLength, AddressOptions.none());
     }
 
-    /** The same address with other options. */
+    /** Returns a copy with other options. */
     public VipAddress with(AddressOptions other) {
         return new VipAddress(address, prefixLength, other);
     }
 
-    /** Whether the host avoids it as a source address. */
+    /** Returns whether the host should avoid this VIP as a source address. */
     public boolean isDeprecated() {
         return options.deprecated().orElse(address.family() == IpFamily.IPV6 && prefixLength == IPV6_HOST);
     }
 
-    /** Whether the network that this address and its prefix length stand for contains another address. */
+    /** Returns whether another address is in this VIP's subnet. */
     public boolean networkContains(IpAddress other) {
         return IpPrefix.containing(address, prefixLength).contains(other);
     }

@@ -6,15 +6,15 @@ import java.util.HexFormat;
 import java.util.regex.Pattern;
 
 /**
- * An Ethernet address that moves with the virtual addresses (RFC 9568 section 7.3), so that neighbors need not learn another
- * one when the MASTER changes. It lives on a link of its own, a macvlan over the instance's interface.
+ * A MAC address that fails over with the VIPs (RFC 9568 section 7.3), so that neighbors do not have to update their
+ * caches. It is implemented as a macvlan on top of the instance's interface.
  *
- * @param interfaceName what that link is called, 1..15 characters
- * @param address the Ethernet address in the lower 48 bits; the same on all routers
- * @param transmit where advertisements leave from
+ * @param interfaceName the name of the macvlan, of 1 to 15 characters
+ * @param address the MAC address in the lower 48 bits, which is the same on all routers
+ * @param transmit the interface on which advertisements are sent
  */
 public record VirtualMac(String interfaceName, long address, Transmit transmit) {
-    /** Which link advertisements are sent on, and so which Ethernet address they carry. */
+    /** The interface on which advertisements are sent, which determines their source MAC address. */
     public enum Transmit {
         /** The macvlan: switches learn the virtual MAC from each advertisement. */
         VIRTUAL,
@@ -30,7 +30,7 @@ public record VirtualMac(String interfaceName, long address, Transmit transmit) 
     private static final long MULTICAST = 1L << 40;
     private static final Pattern FORM = Pattern.compile("[0-9a-fA-F]{2}(:[0-9a-fA-F]{2}){5}");
 
-    /** 00-00-5E-00-01-VRID for IPv4, 00-00-5E-00-02-VRID for IPv6. */
+    /** Returns the standard virtual MAC, which is 00-00-5E-00-01-VRID for IPv4 and 00-00-5E-00-02-VRID for IPv6. */
     public static long addressOf(IpFamily family, int virtualRouterId) {
         return virtualRouterId
                 + switch (family) {
@@ -39,13 +39,13 @@ public record VirtualMac(String interfaceName, long address, Transmit transmit) 
                 };
     }
 
-    /** {@code vrrp.51}, and {@code vrrp6.51} for IPv6, as keepalived has it. */
+    /** Returns keepalived's default name for the macvlan, for example {@code vrrp.51}, or {@code vrrp6.51} for IPv6. */
     public static String nameOf(IpFamily family, int virtualRouterId) {
         return (family == IpFamily.IPV4 ? "vrrp." : "vrrp6.") + virtualRouterId;
     }
 
     /**
-     * Reads six bytes in hexadecimal with colons between them.
+     * Parses six hexadecimal bytes that are separated by colons.
      *
      * @throws IllegalArgumentException if the text is anything else, or the address is not unicast
      */
@@ -61,17 +61,17 @@ public record VirtualMac(String interfaceName, long address, Transmit transmit) 
         return address;
     }
 
-    /** Whether it is a unicast MAC other than zero. */
+    /** Returns whether it is a unicast MAC other than zero. */
     public static boolean isUnicast(long address) {
         return address != 0 && (address & MULTICAST) == 0 && address >>> (8 * MacAddress.LENGTH) == 0;
     }
 
-    /** The address as {@code 00:00:5e:00:01:33}. */
+    /** Returns the address as {@code 00:00:5e:00:01:33}. */
     public String addressText() {
         return MacAddress.toText(address);
     }
 
-    /** The address as six bytes in network order. */
+    /** Returns the address as six bytes in network order. */
     public byte[] addressBytes() {
         return MacAddress.toBytes(address);
     }

@@ -1,4 +1,4 @@
-/** What is configured: instances, groups and addresses. */
+/** The engine's configuration: instances, sync groups and VIPs. */
 @NullMarked
 package dev.holdfast.vrrp.engine.spec;
 

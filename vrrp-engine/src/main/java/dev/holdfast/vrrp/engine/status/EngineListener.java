@@ -8,29 +8,23 @@ import dev.holdfast.vrrp.wire.RejectReason;
 import java.time.Duration;
 import java.util.Optional;
 
-/** Receives the engine's events. Called on the event loop: must return at once and never block. */
+/** Receives the engine's events. Its methods are called on the event loop, so they must never block. */
 public interface EngineListener {
     /**
-     * An instance changed its state. The actions are already done: the advertisement is sent, the addresses are added
-     * or removed.
+     * Called after an instance has changed its state, and has already sent its advertisement and added or removed its
+     * VIPs.
      *
-     * @param instance the instance as it is now
-     * @param from the state left
-     * @param to the state entered
-     * @param reason why
-     * @param detail what exactly, for the log ("10.0.0.61 has priority 100"); may be empty
+     * @param detail supplements the reason in the log, for example "10.0.0.61 has priority 100". It may be empty
      */
     default void stateChanged(
             InstanceSpec instance, VrrpState from, VrrpState to, TransitionReason reason, String detail) {}
 
     /**
-     * Follows {@link #stateChanged} if the instance has become MASTER, or has ceased to be.
+     * Called after {@link #stateChanged} if the instance has entered or left the MASTER state.
      *
-     * @param instance the instance
-     * @param taken whether it is MASTER now
-     * @param reason why
-     * @param other the router that it heard last; empty if it heard none in the state that it left
-     * @param silence how long ago that was
+     * @param taken whether the instance is MASTER now
+     * @param other the sender of the last advertisement, or empty if none was received in the previous state
+     * @param silence the time since that advertisement
      */
     default void moved(
             InstanceSpec instance,
@@ -40,60 +34,42 @@ public interface EngineListener {
             Duration silence) {}
 
     /**
-     * Another host acted as MASTER too, and has been quiet for some seconds. The instance stayed MASTER all the time.
-     *
-     * @param instance the instance
+     * Called when a competing MASTER has been silent for a few seconds, and this instance has remained MASTER
+     * throughout.
      */
     default void rivalGone(InstanceSpec instance) {}
 
-    /**
-     * A sync group as a whole changed its state, after its members did.
-     *
-     * @param group the group's name
-     * @param from the state left
-     * @param to the state entered; INIT if it was removed
-     */
+    /** Called after the members of a sync group have changed its state. A group that is removed enters INIT. */
     default void groupChanged(String group, VrrpState from, VrrpState to) {}
 
     /**
-     * A datagram was refused. The engine limits how often it reports this (counters stay exact).
+     * Called when a packet was rejected. The calls are rate-limited, but the counters include every packet.
      *
-     * @param instance the instance's name, or the interface's where no instance matches
-     * @param reason why it was refused
-     * @param detail what was seen, without secrets
+     * @param instance the instance's name, or the interface's name if the packet matches no instance
+     * @param detail a description of the packet, which contains no secrets
      */
     default void rejected(String instance, RejectReason reason, String detail) {}
 
-    /**
-     * Another host holds a virtual address of an instance that is MASTER here, for more than a moment.
-     *
-     * @param instance the instance
-     * @param conflict the address, and who else holds it
-     */
+    /** Called when another host has been using one of a MASTER's VIPs for longer than an election takes. */
     default void vipConflict(InstanceSpec instance, VipConflict conflict) {}
 
     /**
-     * A conflict is over: the other no longer answers, or this host is no longer MASTER.
-     *
-     * @param instance the instance
-     * @param conflict the conflict reported earlier
+     * Called when a reported conflict has ended, because the other host no longer responds or this one has left MASTER.
      */
     default void vipConflictEnded(InstanceSpec instance, VipConflict conflict) {}
 
     /**
-     * A network interface of this host, used by an instance or not, changed its state. The first calls, from within the
-     * engine's constructor, report the existing interfaces.
-     *
-     * @param interfaceName its name
-     * @param state what it is now
+     * Called when any network interface of this host changes its state. The engine's constructor makes the first calls,
+     * which report the existing interfaces.
      */
     default void linkChanged(String interfaceName, LinkState state) {}
 
     /**
-     * Something on this host needs somebody's attention: a system call refused, an address that keeps vanishing.
+     * Called for an error that needs the operator's attention, such as a failed system call or a VIP that keeps
+     * disappearing.
      *
-     * @param instance the instance it concerns
-     * @param message one line
+     * @param instance the name of the affected instance
+     * @param message a single line
      */
     default void error(String instance, String message) {}
 }

@@ -6,10 +6,10 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The status of the engine as a whole.
+ * The status of the engine, apart from its instances.
  *
- * @param groups in the order of the configuration
- * @param startsAt when the start-up delay ends, while it lasts (wall clock)
+ * @param groups the sync groups, in the order of the configuration
+ * @param startsAt when the startup delay ends, or empty if it has ended
  */
 public record EngineStatus(List<GroupStatus> groups, Optional<Instant> startsAt) {
     public EngineStatus {
@@ -17,12 +17,11 @@ public record EngineStatus(List<GroupStatus> groups, Optional<Instant> startsAt)
     }
 
     /**
-     * One sync group at one moment.
+     * The status of a sync group.
      *
-     * @param name its name
      * @param members the names of its instances
-     * @param state the first of FAULT, MASTER, BACKUP and INIT that a member is in
-     * @param since when it entered that state (wall clock)
+     * @param state the first of FAULT, MASTER, BACKUP and INIT that any member is in
+     * @param since when the group entered that state
      */
     public record GroupStatus(String name, List<String> members, VrrpState state, Instant since) {
         public GroupStatus {

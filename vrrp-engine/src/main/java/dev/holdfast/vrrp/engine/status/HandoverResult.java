@@ -9,28 +9,27 @@ import java.util.Optional;
  * The result of a handover.
  *
  * @param instance the instance's name
- * @param outcome how it ended
- * @param state what the instance is now
- * @param successor who is MASTER now; empty unless handed over
- * @param took from the request until the successor was heard, or until it ended otherwise
+ * @param state the instance's state after the handover
+ * @param successor the new MASTER, or empty if the handover did not succeed
+ * @param took the time from the request to the successor's first advertisement, or to the failure
  */
 public record HandoverResult(
         String instance, Outcome outcome, VrrpState state, Optional<IpAddress> successor, Duration took) {
     /** How a handover can end. */
     public enum Outcome {
-        /** Another host is MASTER, and the addresses are gone from this one. */
+        /** Another host is MASTER, and this host has released the VIPs. */
         HANDED_OVER,
-        /** No other host took over; this one is still MASTER and kept its addresses. */
+        /** No other host took over, so this host is still MASTER. */
         NO_SUCCESSOR,
         /** There was nothing to hand over: the instance was not MASTER. */
         NOT_MASTER,
-        /** The addresses are this host's own and can't leave it. */
+        /** This host is the address owner, so its addresses cannot move. */
         OWN_ADDRESSES,
-        /** A fault, a stop or a long stall of this host came in between. */
+        /** A fault, a shutdown or a long stall of this host interrupted the handover. */
         INTERRUPTED
     }
 
-    /** The result of a handover that did not start. */
+    /** Returns the result of a handover that could not begin. */
     public static HandoverResult refused(String instance, Outcome outcome, VrrpState state) {
         return new HandoverResult(instance, outcome, state, Optional.empty(), Duration.ZERO);
     }

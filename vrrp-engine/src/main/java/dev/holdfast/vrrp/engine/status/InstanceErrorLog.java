@@ -3,7 +3,7 @@ package dev.holdfast.vrrp.engine.status;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Reports one instance's errors. A repeated error is reported again only after a while. */
+/** Reports an instance's errors to the listener, and suppresses repetitions for ten seconds. */
 public final class InstanceErrorLog {
     private static final long QUIET_NANOS = 10_000_000_000L;
 
@@ -12,7 +12,7 @@ public final class InstanceErrorLog {
     private @Nullable String last;
     private long quietUntil;
 
-    /** @param instance its name, which a reload may change */
+    /** @param instance supplies the instance's name, which a reload can change */
     public InstanceErrorLog(SafeListener listener, Supplier<String> instance) {
         this.listener = listener;
         this.instance = instance;

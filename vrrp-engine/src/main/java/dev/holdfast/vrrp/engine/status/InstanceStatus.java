@@ -12,29 +12,27 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * One instance at one moment, for status and metrics.
+ * A snapshot of an instance, for the status and the metrics. Its counters start when the instance is created.
  *
- * @param spec its configuration
- * @param state its state
- * @param since when it entered that state (wall clock)
- * @param reason why it did
- * @param effectivePriority 1..255, what advertisements carry
- * @param masterAddress who was last heard as MASTER, this host's own address while MASTER
- * @param masterPriority the priority last heard from the MASTER, 0..255
- * @param heldAddresses the virtual addresses that are on the interface now
- * @param faults what keeps it in FAULT, as text; empty in the other states
- * @param advertisementsSent since the instance was made
- * @param advertisementsReceived accepted ones
- * @param resignationsSent sent advertisements with priority 0
- * @param resignationsReceived accepted advertisements with priority 0
- * @param rejected refused datagrams by reason; reasons never seen may be absent
- * @param rejectedSenders whose advertisements are refused now
- * @param conflicts who else holds its addresses now, while it is MASTER
- * @param conflictsFound how many such conflicts there were so far
- * @param clock the difference to the clock of a host that is heard now, if it is too large for signed advertisements
- * @param rival another router whose advertisements arrive although this one is MASTER; for ten minutes more if it then resigns
- * @param lastSigner who last sent a valid signature, since the keys changed
- * @param transitions how often each state was entered
+ * @param since when the instance entered its state
+ * @param reason why the instance entered its state
+ * @param effectivePriority the priority with the trackers' weights applied, 1..255
+ * @param masterAddress the source address of the last known MASTER, which may be this host
+ * @param masterPriority the last known priority of the MASTER, 0..255
+ * @param heldAddresses the VIPs that are currently on their interfaces
+ * @param faults the reasons that keep the instance in FAULT, if any
+ * @param advertisementsReceived the number of accepted advertisements
+ * @param resignationsSent the number of sent advertisements with priority 0
+ * @param resignationsReceived the number of accepted advertisements with priority 0
+ * @param rejected the number of rejected packets by reason, without zero counts
+ * @param rejectedSenders the hosts whose advertisements are currently being rejected
+ * @param conflicts the other hosts that currently use this MASTER's VIPs
+ * @param conflictsFound the total number of conflicts
+ * @param clock a current clock difference that causes signed advertisements to be rejected
+ * @param rival another router that is advertising although this one is MASTER. It is reported for ten more minutes
+ *     after it resigns
+ * @param lastSigner the last sender of a valid signature since the keys were changed
+ * @param transitions how often the instance has entered each state
  */
 public record InstanceStatus(
         InstanceSpec spec,
@@ -68,21 +66,21 @@ public record InstanceStatus(
     }
 
     /**
-     * A host whose advertisements an instance refuses now. It may hold the same addresses, since neither hears the other.
+     * A host whose advertisements are being rejected. The two hosts cannot elect a MASTER, so both may have the VIPs.
      *
-     * @param host where they come from
-     * @param reason why the latest was refused
+     * @param host the source address of the advertisements
+     * @param reason why the latest one was rejected
      */
     public record RejectedSender(IpAddress host, RejectReason reason) {}
 
     /**
-     * A clock difference for which the signed advertisements of another host are refused.
+     * A clock difference that causes another host's signed advertisements to be rejected.
      *
-     * @param host the sender
-     * @param secondsAhead how far its clock is ahead; negative: behind
+     * @param host the source address of the advertisements
+     * @param secondsAhead how far that host's clock is ahead or, if negative, behind
      */
     public record ClockDifference(IpAddress host, int secondsAhead) {
-        /** {@code the clock of 10.0.0.61 is 3600 s ahead of this host's}; a time in the past may also be a replay. */
+        /** Describes the difference, for example {@code the clock of 10.0.0.61 is 3600 s ahead of this host's}. */
         @Override
         public String toString() {
             return "the clock of " + host + " is " + Math.abs((long) secondsAhead) + " s "

@@ -4,13 +4,13 @@ import dev.holdfast.vrrp.engine.netlink.Link;
 
 /** The state of a network interface. */
 public enum LinkState {
-    /** Up, and what is below it (cable, peer, lower device) is up too. */
+    /** The interface is up and has a carrier. */
     UP("up"),
-    /** Up, but not yet for as long as its up delay. */
+    /** The interface is up, but its up delay has not ended yet. */
     COMING_UP("waiting for its up delay"),
-    /** The administrator wants it up, but it can't carry frames. */
+    /** The interface is administratively up, but has no carrier. */
     NO_CARRIER("no carrier"),
-    /** The administrator has it down. */
+    /** The interface is administratively down. */
     DOWN("down"),
     /** There is no interface of that name. */
     ABSENT("no such interface");
@@ -21,12 +21,12 @@ public enum LinkState {
         this.text = text;
     }
 
-    /** The state of an existing link. */
+    /** Returns the state of an existing link. */
     public static LinkState of(Link link) {
         return link.isUp() ? link.hasCarrier() ? UP : NO_CARRIER : DOWN;
     }
 
-    /** In words, for logs and status. */
+    /** Returns a description for the log and the status. */
     public String text() {
         return text;
     }

@@ -10,7 +10,7 @@ import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Keeps a listener's exceptions away from the protocol. */
+/** Wraps a listener and logs its exceptions, so that they cannot disrupt the protocol. */
 public record SafeListener(EngineListener delegate) implements EngineListener {
     private static final Logger LOG = LoggerFactory.getLogger(SafeListener.class);
 

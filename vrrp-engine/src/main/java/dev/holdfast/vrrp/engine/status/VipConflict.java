@@ -4,15 +4,15 @@ import dev.holdfast.vrrp.net.IpAddress;
 import java.time.Instant;
 
 /**
- * Another host answers for a virtual address while this one is MASTER: both hold it, and the neighbors switch between
- * them. The usual cause is a firewall that drops protocol 112, so that the two don't hear each other's advertisements.
+ * Another host is using a VIP while this one is MASTER, so clients alternate between the two. The usual cause is a
+ * firewall that drops IP protocol 112, which keeps the hosts from receiving each other's advertisements.
  *
- * @param address the virtual address
- * @param mac the other's Ethernet address, {@code 02:00:0a:4d:00:0d}
- * @param since when its first claim was seen (wall clock)
+ * @param address the VIP
+ * @param mac the other host's MAC address, for example {@code 02:00:0a:4d:00:0d}
+ * @param since when the other host first claimed the VIP
  */
 public record VipConflict(IpAddress address, String mac, Instant since) {
-    /** What to do about it, for log and status. */
+    /** The recommended action, for the log and the status. */
     public static final String ADVICE = "check for a firewall that drops IP protocol 112 (VRRP) between the two"
             + " hosts, for different virtual router IDs or passwords, and for a device that uses the VIP as its own"
             + " address";

@@ -1,4 +1,4 @@
-/** What the engine reports: status, events and errors. */
+/** The status, events and errors that the engine reports. */
 @NullMarked
 package dev.holdfast.vrrp.engine.status;
 

@@ -72,7 +72,7 @@ class AnnounceScheduleTest {
                         "5400 REPETITION");
     }
 
-    /** A MASTER that was cut off can't know who else announced its addresses, nor when the cut was mended. */
+    /** A MASTER that was cut off cannot know who else announced its addresses, nor when the cut was mended. */
     @Test
     void correctsNeighborsWithinOneSecondByDefault() {
         AnnounceSchedule schedule = new AnnounceSchedule(AnnounceSpec.DEFAULT);

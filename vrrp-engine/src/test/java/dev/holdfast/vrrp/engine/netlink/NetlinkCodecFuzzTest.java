@@ -12,7 +12,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Whatever comes out of a netlink socket: it is read within its limits, and what it says of an address can be asked for. */
+/**
+ * Whatever comes out of a netlink socket: it is read within its limits, and what it says of an address can be asked
+ * for.
+ */
 @Tag("fuzz")
 @Timeout(60)
 class NetlinkCodecFuzzTest {

@@ -3,19 +3,18 @@ package dev.holdfast.vrrp.fsm;
 import java.util.stream.IntStream;
 
 /**
- * Something that happens to the simulated hosts, at a time in nanoseconds since the start. Nothing of it depends on what
- * happened before, so that a schedule with some of its troubles taken out is a schedule too.
+ * A fault or other event in a simulation. No event depends on an earlier one, so any subset of a schedule is valid too.
  */
-record Trouble(long at, Kind kind) implements Comparable<Trouble> {
+record Fault(long at, Kind kind) implements Comparable<Fault> {
     sealed interface Kind {}
 
     /** The process starts, if it does not run. */
     record Boot(int host) implements Kind {}
 
-    /** The process ends without a word, and the addresses with it. */
+    /** The process is killed, and its VIPs disappear. */
     record Kill(int host) implements Kind {}
 
-    /** The process ends in order. */
+    /** The process stops immediately, with a resignation. */
     record ShutDown(int host) implements Kind {}
 
     /** The process is told to leave, and hands over first. */
@@ -30,10 +29,10 @@ record Trouble(long at, Kind kind) implements Comparable<Trouble> {
     /** The whole host stands still, as a virtual machine does; what is sent to it meanwhile is lost. */
     record Pause(int host, long nanos) implements Kind {}
 
-    /** The link falls into two parts: bit i says where host i is. */
+    /** The network is partitioned. Bit i selects the side of host i. */
     record Split(int parts) implements Kind {}
 
-    /** The link is whole again. */
+    /** The partition ends. */
     record Mend() implements Kind {}
 
     /** From now on so many advertisements of a thousand are lost. */
@@ -52,7 +51,7 @@ record Trouble(long at, Kind kind) implements Comparable<Trouble> {
     record Unstop() implements Kind {}
 
     /** A tracker fails, or succeeds again. */
-    record Fault(int host, boolean failed) implements Kind {}
+    record Tracker(int host, boolean failed) implements Kind {}
 
     /** Trackers change the priority of a host that is not the owner. */
     record Priority(int host, int priority) implements Kind {}
@@ -70,7 +69,7 @@ record Trouble(long at, Kind kind) implements Comparable<Trouble> {
     record Reload(int host, int intervals, boolean preempt) implements Kind {}
 
     @Override
-    public int compareTo(Trouble other) {
+    public int compareTo(Fault other) {
         return Long.compare(at, other.at);
     }
 
