@@ -15,13 +15,16 @@ import java.util.stream.Stream;
  * The replicated state of a Holdfast cluster: its hosts, the VIPs that containers may claim, and the cluster-wide
  * settings.
  *
- * <p>The list is an immutable state-based CRDT. Every agent keeps a replica and {@linkplain #merge merges} the other
- * agents' replicas into it in any order, so any host can make a change even while others are down. The constructor
- * keeps the newest of duplicate entries.
+ * <p>Every agent keeps a replica, and {@linkplain #merge merges} the other agents' replicas into it. The result does
+ * not depend on the order of the merges (the list is a state-based CRDT), so any host can make a change even while
+ * others are down. The list is immutable, and each change returns a copy.
  *
- * <p>Each entry has a <em>generation</em>, and the higher one wins a merge. Hosts and VIPs are never deleted, because a
- * stale replica would add them again. Instead, an odd generation means present, and an even generation marks a
- * <em>tombstone</em>. Within a generation, the <em>revision</em> orders the changes to a host.
+ * <p>When two replicas disagree about an entry, the one with the higher <em>generation</em> wins. For a setting, the
+ * generation is the time of the change. For a host or a VIP, it counts the additions and removals: a host has
+ * generation 1 when it joins, 2 when it is forgotten, and 3 when it joins again. An odd generation therefore means
+ * present. An entry with an even one is a <em>tombstone</em>, which is kept so that a stale replica cannot add the
+ * entry again. Changes to a host that stays a member, such as entering maintenance, increment its <em>revision</em>
+ * instead, which decides between equal generations.
  *
  * @param entries the hosts, sorted by name, including tombstones of forgotten hosts
  * @param signing the stage of the rollout of signed advertisements, which only advances
@@ -100,15 +103,18 @@ public record MemberList(
         return new MemberList(entries, signing, addresses, replacements);
     }
 
-    /** Adds one without overflowing, because another host may have sent any number. */
+    /** Increments a counter without overflowing. A faulty or malicious host may have sent the maximum value. */
     private static long increment(long counter) {
         return counter == Long.MAX_VALUE ? counter : counter + 1;
     }
 
     /**
-     * Rebuilds the list after a cluster token (the agents' shared secret) was retired, keeping the named members, the
-     * VIPs and the settings. A holder of the old token could have frozen an entry with the maximum generation, so the
-     * members' generations restart, and implausibly high generations of VIPs and settings are lowered.
+     * Returns the list to continue with after a cluster token (the agents' shared secret) was retired. It contains the
+     * named members, the VIPs and the settings.
+     *
+     * <p>Anyone who had the old token could have forged an entry with the maximum generation, which no later change
+     * could override. The members therefore restart at generation 1, and implausibly high generations of VIPs and
+     * settings are lowered.
      *
      * @param epochMillis the current time; a setting keeps its generation unless that lies in the future
      */
@@ -132,12 +138,13 @@ public record MemberList(
     }
 
     /**
-     * Returns what a host keeps when its token is replaced in a single step: the VIPs and the settings.
+     * Returns the list to continue with when a host's token is replaced outright instead of being rotated. It contains
+     * the VIPs and the settings, but no members.
      *
-     * <p>A setting's generation is normally the time of the change in milliseconds. Dividing it by 1000 ensures that
-     * any change made under the new token wins, even over a setting that was forged with a leaked token. The old
-     * settings keep their order across hosts, and still win over the initial values, which have generation 0. A
-     * signed setting keeps its generation, because an earlier signed version could otherwise be replayed over it.
+     * <p>The old settings may have been forged with a leaked token, so every change under the new token must win over
+     * them. Their generations, which are times in milliseconds, are therefore divided by 1000. That preserves their
+     * order among hosts, and keeps them above the initial values, which have generation 0. A signed setting keeps its
+     * generation, because an earlier signed version could otherwise be replayed over it.
      */
     public MemberList carryOver(long epochMillis) {
         MemberList reset = resetTo(Set.of(), epochMillis);
