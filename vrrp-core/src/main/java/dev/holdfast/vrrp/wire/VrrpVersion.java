@@ -35,7 +35,9 @@ public enum VrrpVersion {
         return nanos >= intervalUnitNanos && nanos <= maxIntervalNanos() && nanos % intervalUnitNanos == 0;
     }
 
-    /** @throws IllegalArgumentException unless {@link #supportsInterval} */
+    /**
+     * Throws {@link IllegalArgumentException} unless this version {@linkplain #supportsInterval supports} the interval.
+     */
     public void requireInterval(long nanos) {
         if (!supportsInterval(nanos)) {
             throw new IllegalArgumentException(
