@@ -110,7 +110,7 @@ final class DaemonInspector {
                     .findError(daemon.get(), ByteBuffer.wrap(content))
                     .ifPresent(error -> errors.add("dockerd --validate rejects " + file + ": " + error));
         }
-        return errors;
+        return List.copyOf(errors);
     }
 
     /**
