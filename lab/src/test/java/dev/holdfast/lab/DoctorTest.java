@@ -266,7 +266,7 @@ class DoctorTest {
                 LIMIT,
                 () -> agentA.vrrpState(Router.INSTANCE).equals("MASTER")
                         != agentB.vrrpState(Router.INSTANCE).equals("MASTER"));
-        Await.untilEqual("the finding", LIMIT, () -> findings(doctor(b, config)), List.of("duplicate-priority"));
+        Await.untilEqual("the finding", LIMIT, () -> findings(doctor(b, config)), List.of("configuration"));
         agentB.reload(config(b, 90, ""));
         lab.awaitSoleOwner(a, Router.VIP, LIMIT);
         Await.until("doctor to find no problems", LIMIT, () -> doctor(b, config).ok());

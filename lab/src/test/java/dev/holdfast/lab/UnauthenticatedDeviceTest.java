@@ -71,7 +71,7 @@ class UnauthenticatedDeviceTest {
         AgentProcess agent =
                 AgentProcess.start(survivor.host(), SwarmStatesTest.config(survivor.host(), 100, survivor.url(), ""));
         agent.awaitSwarmState("HAS_LEADER", SwarmTrial.SOON);
-        assertThat(agent.command("status")).contains("[no-token]", "last surviving manager", "holdfast join");
+        assertThat(agent.command("status")).contains("[host-not-joined]", "last surviving manager", "holdfast join");
 
         swarm.managers().getFirst().host().link().cut();
 

@@ -155,7 +155,7 @@ class InitCommandTest {
                 .isEqualTo(ExitCode.CONFIGURATION);
         assertThat(ConfigLoader.loadForCheck(keepalived).warningsOnThisHost().stream()
                         .flatMap(warning -> HostFindings.ofWarning(warning, "").stream()))
-                .anyMatch(problem -> problem.code() == FindingCode.SCRIPT_USES_KEEPALIVED);
+                .anyMatch(problem -> problem.code() == FindingCode.SCRIPT_INCOMPATIBLE);
     }
 
     @Test

@@ -58,7 +58,8 @@ record DockerSocketCheck(HoldfastConfig config, CheckResults results, Consumer<S
         if (!Files.exists(socket) && !expectsDocker()) {
             results.skip("Docker (not installed; Holdfast will monitor it once it is)");
         } else if (!Files.exists(socket)) {
-            results.addCheck(List.of(Finding.of(FindingCode.DOCKER_SOCKET_MISSING, socket.toString())));
+            results.addCheck(List.of(Finding.of(FindingCode.DOCKER_SOCKET_INACCESSIBLE, socket.toString())
+                    .with("missing", true)));
         } else if (!Files.isReadable(socket) || !Files.isWritable(socket)) {
             results.addCheck(List.of(Finding.of(FindingCode.DOCKER_SOCKET_INACCESSIBLE, socket.toString())
                     .with("permissionDenied", true)));

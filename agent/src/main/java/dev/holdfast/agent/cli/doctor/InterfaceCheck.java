@@ -35,7 +35,7 @@ final class InterfaceCheck {
                 interfaces.stream().filter(nic -> nic.name().equals(name)).findFirst();
         if (found.isEmpty()) {
 
-            return List.of(Finding.of(FindingCode.INTERFACE_MISSING, name)
+            return List.of(Finding.of(FindingCode.WRONG_INTERFACE, name)
                     .with("instance", spec.name())
                     .with(
                             "interfaces",
@@ -46,7 +46,7 @@ final class InterfaceCheck {
             return List.of(Finding.of(FindingCode.INTERFACE_DOWN, name));
         }
         if (!nic.carrier()) {
-            return List.of(Finding.of(FindingCode.NO_CARRIER, name));
+            return List.of(Finding.of(FindingCode.INTERFACE_DOWN, name).with("noCarrier", true));
         }
         List<Finding> findings = new ArrayList<>();
         for (VipAddress vip : spec.addresses()) {
@@ -73,7 +73,8 @@ final class InterfaceCheck {
             if (vip.address().isLinkLocal()) {
                 return Optional.empty();
             }
-            return Optional.of(Finding.of(FindingCode.NO_ADDRESS_IN_PREFIX, spec.name())
+            return Optional.of(Finding.of(FindingCode.PREFIX_MISMATCH, spec.name())
+                    .with("noOwnAddress", true)
                     .with("interface", nic.name())
                     .with("vip", vip.toString())
                     .with("prefixLength", vip.prefixLength()));
@@ -166,7 +167,7 @@ final class InterfaceCheck {
             InstanceSpec spec, Function<String, Optional<String>> masterOf, ConfigFix fix) {
         String name = spec.interfaceName();
         return masterOf.apply(name).stream()
-                .map(master -> Finding.of(FindingCode.INTERFACE_IS_PORT, name)
+                .map(master -> Finding.of(FindingCode.WRONG_INTERFACE, name)
                         .with("bridge", master)
                         .with("instance", spec.name())
                         .with("file", fix.file().toString()))

@@ -52,7 +52,7 @@ public final class ClusterStatusText {
     private static String formatJoinHint(ClusterReport report) {
         Agent local = report.agents().getFirst();
         if (local.lacksPeerChannel()) {
-            return report.has(FindingCode.NO_TOKEN)
+            return report.has(FindingCode.HOST_NOT_JOINED)
                     ? ""
                     : PeersStatus.NO_TOKEN_WARNING + ".\n" + PeersStatus.HOW_TO_JOIN.indent(4);
         }

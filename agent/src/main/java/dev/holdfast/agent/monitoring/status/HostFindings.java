@@ -265,9 +265,7 @@ public final class HostFindings {
 
     private static FindingCode codeFor(WarningReason reason) {
         return switch (reason) {
-            case SCRIPT_FORCES_SWARM -> FindingCode.SCRIPT_FORCES_SWARM;
-            case SCRIPT_NOT_RUN -> FindingCode.SCRIPT_NOT_RUN;
-            case SCRIPT_USES_KEEPALIVED -> FindingCode.SCRIPT_USES_KEEPALIVED;
+            case SCRIPT_FORCES_SWARM, SCRIPT_USES_KEEPALIVED -> FindingCode.SCRIPT_INCOMPATIBLE;
             default -> FindingCode.CONFIGURATION;
         };
     }
@@ -303,7 +301,7 @@ public final class HostFindings {
                         !awaitsFirstContainer(finding, healing.round().world()))
                 .forEach(problems::add);
         if (!status.peers().enabled() && healing.round().world().managers().size() > 1) {
-            problems.add(Finding.of(FindingCode.NO_TOKEN, status.node()));
+            problems.add(Finding.of(FindingCode.HOST_NOT_JOINED, status.node()).with("noToken", true));
         }
     }
 }

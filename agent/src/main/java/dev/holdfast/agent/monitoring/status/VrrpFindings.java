@@ -209,7 +209,7 @@ final class VrrpFindings {
             if (equal.size() > 1) {
                 add(
                         group,
-                        withoutVips(FindingCode.DUPLICATE_PRIORITY)
+                        withoutVips(FindingCode.CONFIGURATION)
                                 .with("hosts", hostNames(equal))
                                 .with("priority", priority)
                                 .with("file", configFile()));

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -51,13 +52,13 @@ class DoctorChecksTest {
 
     @ParameterizedTest
     @CsvSource(textBlock = """
-            # interface, up, carrier, its addresses (10.0.0.70 is the VIP), finding
-            eth1, true,  true,  10.0.0.60/24,              interface-missing
-            eth0, false, false, 10.0.0.60/24,              interface-down
-            eth0, true,  false, 10.0.0.60/24,              no-carrier
-            eth0, true,  true,  10.0.1.60/24,              no-address-in-prefix
-            eth0, true,  true,  10.0.0.70/24,              no-address-in-prefix
-            eth0, true,  true,  10.0.0.60/16,              prefix-mismatch
+            # interface, up, carrier, its addresses (10.0.0.70 is the VIP), code and title of the finding
+            eth1, true,  true,  10.0.0.60/24,              wrong-interface: Interface eth0 does not exist on this host
+            eth0, false, false, 10.0.0.60/24,              interface-down: Interface eth0 is down
+            eth0, true,  false, 10.0.0.60/24,              interface-down: Interface eth0 has no carrier
+            eth0, true,  true,  10.0.1.60/24,              prefix-mismatch: eth0 has no IP address of its own in the subnet of the VIP 10.0.0.70/24
+            eth0, true,  true,  10.0.0.70/24,              prefix-mismatch: eth0 has no IP address of its own in the subnet of the VIP 10.0.0.70/24
+            eth0, true,  true,  10.0.0.60/16,              prefix-mismatch: The VIP's prefix length does not match the subnet of eth0
             eth0, true,  true,  10.0.0.60/24,              ''
             eth0, true,  true,  10.0.0.60/24 10.0.0.70/24, ''
             """)
@@ -70,7 +71,9 @@ class DoctorChecksTest {
                 carrier,
                 Stream.of(addresses.split(" ", -1)).map(VipAddress::parse).toList());
         Set<IpAddress> virtual = Set.of(IpAddress.parse("10.0.0.70"));
-        assertThat(String.join(" ", labels(InterfaceCheck.checkLinkAndPrefix(SPEC, List.of(nic), virtual, CONFIG_FIX))))
+        assertThat(InterfaceCheck.checkLinkAndPrefix(SPEC, List.of(nic), virtual, CONFIG_FIX).stream()
+                        .map(finding -> finding.code().label() + ": " + finding.title())
+                        .collect(Collectors.joining(" ")))
                 .isEqualTo(expected);
     }
 
@@ -91,7 +94,7 @@ class DoctorChecksTest {
                 .isEmpty();
         List<Finding> findings = InterfaceCheck.checkBridgeOrBondPort(
                 SPEC, name -> name.equals("eth0") ? Optional.of("br0") : Optional.empty(), CONFIG_FIX);
-        assertThat(labels(findings)).containsExactly("interface-is-port");
+        assertThat(labels(findings)).containsExactly("wrong-interface");
         assertThat(findings.getFirst().remedy().getFirst()).contains("change the interface of VI_1 to br0");
     }
 

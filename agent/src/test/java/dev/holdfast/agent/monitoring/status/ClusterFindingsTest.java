@@ -123,7 +123,7 @@ class ClusterFindingsTest {
                         "one of two backups is unreachable",
                         cluster(master("a", 100), unreachable("b"), backup("c", 90)),
                         "host-unreachable"),
-                argumentSet("equal priorities", cluster(master("a", 100), backup("b", 100)), "duplicate-priority"));
+                argumentSet("equal priorities", cluster(master("a", 100), backup("b", 100)), "configuration"));
     }
 
     @ParameterizedTest

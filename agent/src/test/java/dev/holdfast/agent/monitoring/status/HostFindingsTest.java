@@ -57,7 +57,7 @@ class HostFindingsTest {
                 .extracting(Finding::code)
                 .containsExactly(
                         FindingCode.CONFIGURATION_REJECTED,
-                        FindingCode.SCRIPT_FORCES_SWARM,
+                        FindingCode.SCRIPT_INCOMPATIBLE,
                         FindingCode.HOOK_FAILED,
                         FindingCode.HTTP_BIND_FAILED);
     }

@@ -195,7 +195,7 @@ public final class AddressFindings {
         if (ingressPorts.isEmpty()) {
             return labelFindings;
         }
-        Finding hidesClients = Finding.of(FindingCode.CLIENT_IP_HIDDEN, name)
+        Finding hidesClients = Finding.of(FindingCode.VIP_PORT_NOT_PUBLISHED, name)
                 .with(
                         "ports",
                         ingressPorts.stream()

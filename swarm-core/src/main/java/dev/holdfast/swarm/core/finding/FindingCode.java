@@ -112,17 +112,15 @@ public enum FindingCode implements LabeledEnum {
             step: Run top and sudo docker stats on {subject}, and limit the workload that overloads it.
             """),
 
-    /** The Swarm or the configuration lists a host whose agent has not joined the cluster. */
+    /** The Swarm or the configuration lists a host whose agent has not joined the cluster, or this agent has no token. */
     HOST_NOT_JOINED(warning().causedBy(ALWAYS, DUPLICATE_NAME), """
             title: {subject} has not joined the cluster
             detail if master: It is advertising as MASTER, so either it runs keepalived or
             detail unless master: The host is down, Holdfast is not running on it, or
             detail: a firewall blocks the agent's port (TCP 9652 by default).
             step: Install Holdfast on that host, open TCP port 9652, and run sudo holdfast join ADDRESS there. If the host no longer exists, remove it from the Swarm and from the configuration.
-            """),
 
-    /** The Swarm has several managers, but this agent has no cluster token to communicate with their agents. */
-    NO_TOKEN(warning(), """
+            when noToken:
             title: {subject} has not joined the other hosts
             detail: This agent has no cluster token, so it cannot communicate with other agents. It shows only this host,
             detail: recovers the quorum only if it is the last surviving manager, and cannot tell a planned reboot from a failure.
@@ -834,13 +832,6 @@ public enum FindingCode implements LabeledEnum {
             detail: Only {onlyHost} is configured for this VIP.
             """),
 
-    /** Two hosts have the same VRRP priority for a VIP. */
-    DUPLICATE_PRIORITY(warning(), """
-            title: {hosts|and} have the same priority for {vips}
-            detail: Each has priority {priority}, so the host with the higher IP address takes over first.
-            step: sudoedit {file}   # give each host a distinct priority, and then run sudo holdfast reload
-            """),
-
     /** The weights of the health checks are too small for a failed check to cause a failover. */
     WEIGHT_TOO_SMALL(warning().is(THREATENS_REDUNDANCY), """
             title: A failed health check can never cause a failover of {vips}
@@ -917,17 +908,15 @@ public enum FindingCode implements LabeledEnum {
             step: Rebuild the image without the label. If the container should have the VIP, set the label on the container instead.
             """),
 
-    /** A container claims a service VIP, but does not publish its main port at that VIP. */
+    /** A service with its own VIP does not publish its main port there, or uses the routing mesh, which hides its clients. */
     VIP_PORT_NOT_PUBLISHED(warning(), """
             title: Clients cannot reach {subject} on {host} at VIP {vip}
             detail if port: Port {port} is not published at the VIP.
             detail unless port: No port is published at the VIP.
             step unless standalone: Publish the port in host mode and redeploy: { target: TARGET_PORT, published: {port}, mode: host }
             step if standalone: Recreate the container with the port mapping "{port}:TARGET_PORT", bound to all addresses or to {vip}.
-            """),
 
-    /** A service with its own VIP uses the ingress routing mesh, which hides its clients' IP addresses. */
-    CLIENT_IP_HIDDEN(warning(), """
+            when ports:
             title: {subject} cannot see the IP addresses of its clients
             detail: It has its own VIP, but publishes a port through the ingress routing mesh, which rewrites source addresses.
             step each ports: Publish the port in host mode and redeploy: { target: TARGET_PORT, published: {ports}, protocol: {protocols}, mode: host }
@@ -966,34 +955,15 @@ public enum FindingCode implements LabeledEnum {
             detail: After a failover, they may not receive each other's advertisements:
             detail: unicast is used on {unicastHosts|and}, and multicast on {multicastHosts|and}.
             step: sudoedit {file}   # use unicast on all hosts or on none, and then run sudo holdfast reload
+
+            when priority:
+            title: {hosts|and} have the same priority for {vips}
+            detail: Each has priority {priority}, so the host with the higher IP address takes over first.
+            step: sudoedit {file}   # give each host a distinct priority, and then run sudo holdfast reload
             """),
 
-    /** A configured script forces a new cluster, which can break a healthy Swarm. */
-    SCRIPT_FORCES_SWARM(error().scope(Scope.HOST), """
-            title: The configuration on {host} has a problem
-            detail: See {position} ({warning}).
-            step: sudo holdfast doctor   # on {host}, to see the details
-            step: sudoedit {file} && sudo holdfast reload
-
-            when message:
-            detail: {message}
-            step: sudoedit {file} && sudo holdfast reload
-            """),
-
-    /** The agent skips a hook, because the hook would force a new cluster. */
-    SCRIPT_NOT_RUN(warning().scope(Scope.HOST), """
-            title: The configuration on {host} has a problem
-            detail: See {position} ({warning}).
-            step: sudo holdfast doctor   # on {host}, to see the details
-            step: sudoedit {file} && sudo holdfast reload
-
-            when message:
-            detail: {message}
-            step: sudoedit {file} && sudo holdfast reload
-            """),
-
-    /** A script or tracker still starts, stops or checks for keepalived, so it no longer works as intended. */
-    SCRIPT_USES_KEEPALIVED(error().scope(Scope.HOST), """
+    /** A script from a keepalived setup forces a new cluster, or still starts, stops or checks for keepalived. */
+    SCRIPT_INCOMPATIBLE(error().scope(Scope.HOST), """
             title: The configuration on {host} has a problem
             detail: See {position} ({warning}).
             step: sudo holdfast doctor   # on {host}, to see the details
@@ -1123,27 +1093,24 @@ public enum FindingCode implements LabeledEnum {
             step: chmod o= {subject}
             """),
 
-    /** The network interface of a VRRP instance does not exist. */
-    INTERFACE_MISSING(error().scope(Scope.DOCTOR), """
+    /** The interface of a VRRP instance does not exist, or is a port of a bridge or bond. */
+    WRONG_INTERFACE(error().scope(Scope.DOCTOR), """
             title: Interface {subject} does not exist on this host
             detail: The available interfaces are {interfaces}.
             step: ip link show   # then correct the interface setting of {instance}
-            """),
 
-    /** The interface of a VRRP instance is a port of a bridge or bond, which receives its packets instead. */
-    INTERFACE_IS_PORT(error().scope(Scope.DOCTOR), """
+            when bridge:
             title: {subject} is a port of {bridge}, which receives all its packets
+            detail:
             step: sudoedit {file}   # change the interface of {instance} to {bridge}, then run: sudo holdfast reload
             """),
 
-    /** The interface of a VRRP instance is administratively down. */
+    /** The interface of a VRRP instance is administratively down, or has no link. */
     INTERFACE_DOWN(error().scope(Scope.DOCTOR), """
             title: Interface {subject} is down
             step: ip link set {subject} up
-            """),
 
-    /** The interface of a VRRP instance is up, but has no link. */
-    NO_CARRIER(error().scope(Scope.DOCTOR), """
+            when noCarrier:
             title: Interface {subject} has no carrier
             detail: Check the cable and the switch port.
             step: ip link show {subject}
@@ -1161,17 +1128,16 @@ public enum FindingCode implements LabeledEnum {
             step: sudoedit {file}   # remove the virtual MAC address from {instance}, then run: sudo holdfast reload
             """),
 
-    /** The interface has no IP address of its own in the VIP's subnet. */
-    NO_ADDRESS_IN_PREFIX(warning().scope(Scope.DOCTOR), """
-            title: {interface} has no IP address of its own in the subnet of the VIP {vip}
-            step: ip address add ADDRESS/{prefixLength} dev {interface}
-            """),
-
-    /** The VIP and the interface's own IP address have different prefix lengths. */
+    /** The interface has no IP address of its own in the VIP's subnet, or has one with a different prefix length. */
     PREFIX_MISMATCH(warning().scope(Scope.DOCTOR), """
             title: The VIP's prefix length does not match the subnet of {interface}
             detail: The VIP is {vip}, but {interface} has {ownAddress}.
             step: sudoedit {file}   # change the VIP to {correctedVip}, then run: sudo holdfast reload
+
+            when noOwnAddress:
+            title: {interface} has no IP address of its own in the subnet of the VIP {vip}
+            detail:
+            step: ip address add ADDRESS/{prefixLength} dev {interface}
             """),
 
     /** The host uses a VIP as the source address of its outgoing connections, so they break when the VIP moves. */
@@ -1227,14 +1193,7 @@ public enum FindingCode implements LabeledEnum {
             step: systemctl disable --now keepalived && systemctl enable --now holdfast   # this also stops everything else that keepalived does on this host
             """),
 
-    /** Docker is installed or required by the configuration, but its socket does not exist. */
-    DOCKER_SOCKET_MISSING(warning().scope(Scope.DOCTOR).causedBy(ALWAYS, DOCKER_DOWN), """
-            title: Docker's socket {subject} does not exist
-            detail: Holdfast cannot monitor or recover the Swarm without it.
-            step: systemctl start docker
-            """),
-
-    /** The current user lacks permission to use Docker's socket, or no daemon is listening on it. */
+    /** Docker's socket does not exist, no daemon is listening on it, or the current user may not use it. */
     DOCKER_SOCKET_INACCESSIBLE(error().scope(Scope.DOCTOR).causedBy(ALWAYS, DOCKER_DOWN), """
             title: Docker is not running
             detail: No process is listening on {subject}.
@@ -1244,6 +1203,11 @@ public enum FindingCode implements LabeledEnum {
             title: The current user does not have permission to use {subject}
             detail:
             step: sudo holdfast doctor   # or run usermod -aG docker USER, which is equivalent to granting root access
+
+            when missing:
+            title: Docker's socket {subject} does not exist
+            detail: Holdfast cannot monitor or recover the Swarm without it.
+            step: systemctl start docker
             """),
 
     /** A socket proxy or an authorization plugin blocks changes that Holdfast has to make through Docker's socket. */

@@ -782,7 +782,7 @@ class AddressPolicyTest {
     @CsvSource({
         // label (on the service, or on its containers), value, ingress, finding
         "holdfast.address, 10.0.0.70, false, VIP_LABEL_MISPLACED",
-        "container:holdfast.address, 10.0.0.70, true, CLIENT_IP_HIDDEN",
+        "container:holdfast.address, 10.0.0.70, true, VIP_PORT_NOT_PUBLISHED",
         "container:holdfast.address, 10.0.0.1, false, VIP_NOT_ALLOWED",
         "container:holdfast.address, 10.0.0.70/24, false, VIP_NOT_ALLOWED"
     })
