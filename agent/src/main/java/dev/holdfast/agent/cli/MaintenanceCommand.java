@@ -54,7 +54,7 @@ record MaintenanceCommand(Output output, boolean on) implements Subcommand {
         output.out().println(message);
         if (on) {
             try {
-                output.printText(describeConsequences(agent.send("status-all", ClusterReport.class)));
+                output.printAdaptedText(describeConsequences(agent.send("status-all", ClusterReport.class)));
             } catch (ControlException e) {
                 output.err()
                         .println("warning: could not list the affected services (" + e.getMessage()

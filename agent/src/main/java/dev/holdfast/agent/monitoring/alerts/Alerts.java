@@ -5,6 +5,7 @@ import dev.holdfast.agent.monitoring.history.HistoryRecorder;
 import dev.holdfast.agent.monitoring.problems.Problems;
 import dev.holdfast.agent.monitoring.status.AlertStatus;
 import dev.holdfast.agent.runtime.schedule.Scheduler;
+import dev.holdfast.agent.runtime.text.HostCommands;
 import dev.holdfast.config.AlertsConfig;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -70,7 +71,7 @@ public final class Alerts {
                 AlertMessage.Kind.NOTICE,
                 Event.Level.WARNING,
                 "Holdfast no longer sends notifications to this URL",
-                text,
+                HostCommands.adapt(text),
                 List.of(),
                 Instant.now(),
                 host);

@@ -5,6 +5,7 @@ import dev.holdfast.agent.monitoring.status.ClusterReport.UnreachableReason;
 import dev.holdfast.agent.monitoring.status.Presence;
 import dev.holdfast.agent.monitoring.status.ServiceList;
 import dev.holdfast.agent.monitoring.status.SwarmMembership;
+import dev.holdfast.agent.runtime.text.HostCommands;
 import dev.holdfast.agent.runtime.text.Printable;
 import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.swarm.core.cluster.SwarmState;
@@ -120,6 +121,7 @@ public record Transition(Problem problem, Finding finding, boolean returned, Dur
         String text = isStart()
                 ? "Problem: " + finding.title() + "." + TextFormat.prefixIfPresent(" ", detailOf(finding))
                 : "Resolved: " + describeEnd(finding, finding.title()) + " (" + TextFormat.duration(age) + " ago).";
-        return Printable.line(text) + " [" + problem.finding().code().label() + "]";
+        return Printable.line(HostCommands.adapt(text)) + " ["
+                + problem.finding().code().label() + "]";
     }
 }

@@ -85,7 +85,7 @@ public final class ReportCodec {
                 "history",
                 JsonCodec.toTreeForDisplay(
                         history.subList(Math.max(0, history.size() - MAX_PAGE_EVENTS), history.size())));
-        for (JsonNode status : cluster.findValues("status")) {
+        for (JsonNode status : cluster.path("agents").findValues("status")) {
             ((ObjectNode) status).remove("process");
             if (status.path("swarm") instanceof ObjectNode swarm) {
                 swarm.remove("observedAt");

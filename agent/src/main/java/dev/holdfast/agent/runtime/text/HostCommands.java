@@ -78,12 +78,12 @@ public final class HostCommands {
         return adapt(text, LOCAL);
     }
 
-    /** Returns steps of a finding's remedy, in the form for the host that they are meant for, or else for this host. */
-    public static List<String> adapt(List<String> steps, Finding finding) {
+    /** Returns lines of a finding's text, in the form for the host that they are meant for, or else for this host. */
+    public static List<String> adapt(List<String> lines, Finding finding) {
         Installation installation = finding.value(Finding.INSTALLATION)
                 .flatMap(label -> LabeledEnum.parse(Installation.class, label))
                 .orElse(LOCAL);
-        return steps.stream().map(step -> adapt(step, installation)).toList();
+        return lines.stream().map(line -> adapt(line, installation)).toList();
     }
 
     /** Returns the text with its commands in the form for the given installation. */

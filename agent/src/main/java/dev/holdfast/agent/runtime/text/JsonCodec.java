@@ -81,7 +81,7 @@ public final class JsonCodec {
             .addModule(convert(IpAddress.class, String.class, IpAddress::toString, IpAddress::parse))
             .addModule(convert(Endpoint.class, String.class, Endpoint::toString, JsonCodec::parseEndpoint))
             .addModule(convert(Duration.class, Long.class, Duration::toMillis, Duration::ofMillis))
-            .addModule(convert(Finding.class, Problem.class, Problem::of, Problem::finding))
+            .addModule(convert(Finding.class, FindingJson.class, FindingJson::of, FindingJson::finding))
             .build();
 
     private JsonCodec() {}
@@ -189,7 +189,7 @@ public final class JsonCodec {
      * caused. {@code folded} lists the keys of the effects that are collapsed by default, because they tell the operator
      * nothing more than their cause does.
      */
-    record Problem(
+    record FindingJson(
             String code,
             String severity,
             String key,
@@ -207,8 +207,8 @@ public final class JsonCodec {
             @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> failsOn,
             List<Finding> effects,
             List<String> folded) {
-        static Problem of(Finding finding) {
-            return new Problem(
+        static FindingJson of(Finding finding) {
+            return new FindingJson(
                     finding.code().label(),
                     finding.severity().label(),
                     finding.key(),

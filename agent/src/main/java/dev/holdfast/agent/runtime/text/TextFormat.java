@@ -60,7 +60,8 @@ public final class TextFormat {
     /** Formats one finding, omitting a detail or recommended action that is already in {@code printed}. */
     private static String formatFinding(Finding finding, Set<List<String>> printed) {
         String source = finding.remote() ? ", reported by " + finding.host().orElseThrow() : "";
-        String body = Stream.of(finding.detail().stream().toList(), HostCommands.adapt(finding.remedy(), finding))
+        String body = Stream.of(finding.detail().stream().toList(), finding.remedy())
+                .map(lines -> HostCommands.adapt(lines, finding))
                 .filter(printed::add)
                 .flatMap(List::stream)
                 .collect(Collectors.joining("\n"));

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.agent.monitoring.status.GoldenFile;
 import dev.holdfast.agent.runtime.text.JsonCodec;
+import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.swarm.core.finding.FindingCode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -44,7 +46,38 @@ class EventLogFormatTest {
         assertThat(JsonCodec.read(golden.read(), EventLog.SyncMessage.class)).isEqualTo(message);
     }
 
-    /** Returns an entry for each phase, and one with a delivery receipt. */
+    @Test
+    void passesOnAFindingOfALaterVersionUnchanged() throws IOException {
+        LocalEvent event =
+                startOf(new RecordedFinding("disk-on-fire", "sda", Map.of("degrees", 451L), Optional.empty(), false));
+
+        assertThat(JsonCodec.read(JsonCodec.write(event), LocalEvent.class)).isEqualTo(event);
+        assertThat(event.describe().map(Description::text))
+                .hasValue("A newer version of Holdfast reports a problem with sda.");
+    }
+
+    @Test
+    void dropsTheLongestValuesOfAnOversizedFinding() {
+        Finding finding = Finding.of(FindingCode.SERVICE_UNREACHABLE, "web")
+                .with("hosts", List.of("cube01"))
+                .with("checks", "x".repeat(100_000));
+
+        assertThat(RecordedFinding.of(finding).toFinding().text()).isEqualTo("Connections to web fail on cube01.");
+    }
+
+    private static LocalEvent startOf(RecordedFinding finding) {
+        return new LocalEvent(
+                LocalEvent.Phase.START,
+                Event.Kind.ERROR,
+                finding.code() + "/" + finding.subject(),
+                /* description= */ Optional.empty(),
+                Optional.of(finding),
+                /* age= */ Duration.ZERO,
+                /* clientWait= */ Duration.ZERO,
+                /* receipt= */ Optional.empty());
+    }
+
+    /** Returns an entry for each phase, one with a finding, and one with a delivery receipt. */
     private static List<LogEntry> sampleEntries() {
         List<LogEntry> entries = new ArrayList<>();
         Duration age = Duration.ofSeconds(1);
@@ -63,6 +96,12 @@ class EventLogFormatTest {
                             clientWait,
                             Optional.empty()));
         }
+        Finding finding = Finding.of(FindingCode.SERVICE_DEGRADED, "web")
+                .with("checks", List.of("web runs 0 of 2 tasks"))
+                .with("stranded", true)
+                .withOutage(true)
+                .asLocal("cube01");
+        append(entries, startOf(RecordedFinding.of(finding)));
         var receipt = new DeliveryReceipt(
                 List.of(new DeliveryReceipt.Alert(
                         "host-unreachable/cube02", "cube02 is down", "host-unreachable", Optional.empty(), "cube01")),

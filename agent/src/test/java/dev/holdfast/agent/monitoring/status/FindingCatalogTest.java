@@ -127,19 +127,30 @@ class FindingCatalogTest {
                 .endsWith("\n    " + command + "   # on b; correct the errors that it lists, and run it again\n");
     }
 
+    @Test
+    void servesThePageWhateverTheValuesAreCalled() throws IOException {
+        ClusterReport cluster = clusterWith("package", """
+                {"code": "docker-down", "subject": "b", "values": {"status": "x"}}""");
+
+        assertThat(ReportCodec.writeForPage(cluster, List.of()).json()).contains("Docker is not responding on b");
+    }
+
     /** Returns what host a shows for a finding in the report of host b. */
     private static String show(String installation, String finding) throws IOException {
+        return TextFormat.findings(clusterWith(installation, finding).problems());
+    }
+
+    private static ClusterReport clusterWith(String installation, String finding) throws IOException {
         HostReport local = ReportCodec.readPeerReport(
                 "a", Reports.withHostDefaults(Reports.parse("{}")).toString());
         ObjectNode report = (ObjectNode) Reports.withHostDefaults(Reports.parse("{\"problems\": [" + finding + "]}"));
         report.withObjectProperty("config").put("installation", installation);
-        ClusterReport cluster = ClusterReport.of(
+        return ClusterReport.of(
                 List.of(
                         ClusterReport.Agent.local(Optional.of(local)),
                         ClusterReport.Agent.responding(
                                 Optional.of("b"), ReportCodec.readPeerReport("b", report.toString()), 0)),
                 Instant.EPOCH);
-        return TextFormat.findings(cluster.problems());
     }
 
     private static Set<String> namesInCatalog() throws IOException {

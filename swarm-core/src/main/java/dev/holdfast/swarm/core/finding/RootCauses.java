@@ -97,8 +97,9 @@ public final class RootCauses {
     static boolean addsTo(Finding cause, Finding effect) {
         if (cause.flatten()
                 .takeWhile(other -> !other.equals(effect))
-                .anyMatch(earlier ->
-                        earlier.code() == effect.code() && earlier.text().equals(effect.text()))) {
+                .filter(earlier ->
+                        earlier.code() == effect.code() && earlier.subject().equals(effect.subject()))
+                .anyMatch(earlier -> earlier.text().equals(effect.text()))) {
             return false;
         }
         if (!effect.is(Trait.SERVICE_FAULT)) {
