@@ -70,7 +70,7 @@ public final class LostManagersAreOff implements OverridableCondition {
             return Optional.empty();
         }
         // After a rejoin, a host has two entries in the node list, but it is checked only once.
-        Map<Endpoint, Query.CheckFence.Target> lost = new LinkedHashMap<>();
+        Map<Endpoint, Query.CheckFence.LostManager> lost = new LinkedHashMap<>();
         for (Manager manager : world.membership().others()) {
             boolean isThisHost = world.nodeId()
                     .filter(id -> ManagerProbes.isSameHost(manager, id, world))
@@ -79,7 +79,8 @@ public final class LostManagersAreOff implements OverridableCondition {
                 // NoQuorumAlive refuses if a manager's address is unknown.
                 manager.endpoint()
                         .ifPresent(endpoint -> lost.putIfAbsent(
-                                endpoint, new Query.CheckFence.Target(manager.id(), manager.name(), endpoint.host())));
+                                endpoint,
+                                new Query.CheckFence.LostManager(manager.id(), manager.name(), endpoint.host())));
             }
         }
         return Optional.of(new Query.CheckFence(command, List.copyOf(lost.values())));

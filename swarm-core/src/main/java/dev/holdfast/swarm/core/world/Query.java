@@ -143,9 +143,9 @@ public sealed interface Query<T> {
      * Runs the fence check for each of the managers. The result has a line for each manager that was not confirmed to be
      * powered off, such as {@code cube02: exit status 1}.
      */
-    record CheckFence(List<String> command, List<Target> managers) implements Query<List<String>> {
-        /** A lost manager. Its host name and its IP address are appended to the command. */
-        public record Target(String nodeId, String name, String address) {}
+    record CheckFence(List<String> command, List<LostManager> managers) implements Query<List<String>> {
+        /** The host name and the IP address of each manager are appended to the command. */
+        public record LostManager(String nodeId, String name, String address) {}
     }
 
     /** Finds the VRRP routers whose advertisements arrive here, but which this host cannot reach. */

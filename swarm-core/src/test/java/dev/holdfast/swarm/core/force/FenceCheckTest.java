@@ -35,8 +35,8 @@ class FenceCheckTest {
                 .containsExactly(new Query.CheckFence(
                         List.of("/usr/local/bin/is-off"),
                         List.of(
-                                new Query.CheckFence.Target("m2", "host2", "10.0.0.2"),
-                                new Query.CheckFence.Target("m3", "host3", "10.0.0.3"))));
+                                new Query.CheckFence.LostManager("m2", "host2", "10.0.0.2"),
+                                new Query.CheckFence.LostManager("m3", "host3", "10.0.0.3"))));
     }
 
     @ClusterTest(managers = 5)
