@@ -642,7 +642,8 @@ public enum FindingCode implements LabeledEnum {
     PIN_NOT_IN_STACK_FILE(note(), """
             title: Some pins are not in your stack files yet
             detail: The next deploy removes them from: {services}.
-            step: sudo holdfast pin   # on {host}; prints the constraints to add
+            step unless remote: sudo holdfast pin   # prints the constraints to add
+            step if remote: sudo holdfast pin   # on {host}; prints the constraints to add
             """),
 
     // Services
