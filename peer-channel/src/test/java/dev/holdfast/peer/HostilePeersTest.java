@@ -212,7 +212,7 @@ class HostilePeersTest {
                     ((SSLSocket) context.getSocketFactory().createSocket(socket, "b", 0, /* autoClose= */ false))
                             .startHandshake();
                 } catch (IOException e) {
-                    // The refusal was quicker this time.
+                    // This time, the server rejected the client before it disconnected.
                 }
                 await("only a to be left", () -> b.incomingConnections() == 1);
             }

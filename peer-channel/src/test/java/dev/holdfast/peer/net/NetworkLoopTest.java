@@ -27,7 +27,7 @@ class NetworkLoopTest {
         }
     }
 
-    /** Starts the loop, exits, and prints what has become of the loop. */
+    /** Starts the loop, exits, and prints the loop's final state. */
     static final class ExitingProcess {
         private ExitingProcess() {}
 

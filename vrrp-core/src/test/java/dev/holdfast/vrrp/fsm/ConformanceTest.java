@@ -59,7 +59,7 @@ class ConformanceTest {
         for (String line : input.subList(1, input.size())) {
             JsonNode event = json.readTree(line);
             long at = event.has("ms") ? nanos(event.get("ms")) : router.deadlineNanos();
-            assertThat(at).as("times only grow: %s", line).isBetween(now, Long.MAX_VALUE - 1);
+            assertThat(at).as("event times must not decrease: %s", line).isBetween(now, Long.MAX_VALUE - 1);
             now = at;
             event(event).applyTo(router, now);
             recordState(router);
@@ -99,7 +99,7 @@ class ConformanceTest {
             case "Handover" -> new VrrpEvent.Handover();
             case "SuccessorAnnounced" -> new VrrpEvent.SuccessorAnnounced();
             case "ResumePreemption" -> new VrrpEvent.ResumePreemption();
-            default -> throw new IllegalArgumentException("no event is called " + kind);
+            default -> throw new IllegalArgumentException("unknown event: " + kind);
         };
     }
 

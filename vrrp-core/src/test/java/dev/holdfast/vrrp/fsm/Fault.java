@@ -8,7 +8,7 @@ import java.util.stream.IntStream;
 record Fault(long at, Kind kind) implements Comparable<Fault> {
     sealed interface Kind {}
 
-    /** The process starts, if it does not run. */
+    /** The process starts, unless it is already running. */
     record Boot(int host) implements Kind {}
 
     /** The process is killed, and its VIPs disappear. */
@@ -17,38 +17,38 @@ record Fault(long at, Kind kind) implements Comparable<Fault> {
     /** The process stops immediately, with a resignation. */
     record ShutDown(int host) implements Kind {}
 
-    /** The process is told to leave, and hands over first. */
+    /** The process is asked to stop, and hands over first. */
     record Leave(int host) implements Kind {}
 
-    /** An operator has the host hand over. */
+    /** An operator requests a handover from this host. */
     record Handover(int host) implements Kind {}
 
-    /** The process stands still, as after SIGSTOP or in a long collection; its socket fills up meanwhile. */
+    /** The process is suspended, as by SIGSTOP or a long GC pause. Incoming packets queue up in its socket. */
     record Stall(int host, long nanos) implements Kind {}
 
-    /** The whole host stands still, as a virtual machine does; what is sent to it meanwhile is lost. */
+    /** The whole host is suspended, like a paused virtual machine. Incoming packets are lost. */
     record Pause(int host, long nanos) implements Kind {}
 
     /** The network is partitioned. Bit i selects the side of host i. */
-    record Split(int parts) implements Kind {}
+    record Partition(int sideMask) implements Kind {}
 
     /** The partition ends. */
-    record Mend() implements Kind {}
+    record EndPartition() implements Kind {}
 
-    /** From now on so many advertisements of a thousand are lost. */
-    record Lose(int permille) implements Kind {}
+    /** Sets the packet loss rate, in packets per thousand. */
+    record PacketLoss(int permille) implements Kind {}
 
-    /** From now on advertisements are so late that they overtake each other. */
-    record Slow(boolean on) implements Kind {}
+    /** Turns on or off a delay that is long enough to reorder advertisements. */
+    record SlowLink(boolean on) implements Kind {}
 
-    /** Nothing reaches this host, what it says reaches the others. */
-    record Deafen(int host) implements Kind {}
+    /** The host's incoming packets are dropped. It can still send. */
+    record BlockIncoming(int host) implements Kind {}
 
-    /** Nothing that this host says reaches the others. */
-    record Mute(int host) implements Kind {}
+    /** The host's outgoing packets are dropped. It can still receive. */
+    record BlockOutgoing(int host) implements Kind {}
 
-    /** All hosts hear and are heard again. */
-    record Unstop() implements Kind {}
+    /** Ends {@link BlockIncoming} and {@link BlockOutgoing} on all hosts. */
+    record Unblock() implements Kind {}
 
     /** A tracker fails, or succeeds again. */
     record Tracker(int host, boolean failed) implements Kind {}
@@ -56,16 +56,16 @@ record Fault(long at, Kind kind) implements Comparable<Fault> {
     /** Trackers change the priority of a host that is not the owner. */
     record Priority(int host, int priority) implements Kind {}
 
-    /** The host's own address is replaced, as by a DHCP server; an owner that has none but the virtual one keeps it. */
-    record Readdress(int host, int number) implements Kind {}
+    /** The host's own address changes, as with DHCP. This does not affect an owner whose only address is the VIP. */
+    record ChangeAddress(int host, int number) implements Kind {}
 
-    /** The wall clock is set so many seconds from the truth. */
+    /** Sets the host's wall clock to this many seconds ahead of the true time. */
     record SetClock(int host, int seconds) implements Kind {}
 
-    /** From now on another virtual router with the same id advertises with this priority; negative: it is gone. */
-    record Foreign(int priority) implements Kind {}
+    /** An unrelated virtual router with the same ID advertises this priority. A negative priority removes it. */
+    record ForeignRouter(int priority) implements Kind {}
 
-    /** A reload with another interval, in shortest intervals, and other options. */
+    /** A reload changes the preemption setting and the interval, which is in units of {@link Schedule#shortest}. */
     record Reload(int host, int intervals, boolean preempt) implements Kind {}
 
     @Override
@@ -75,12 +75,13 @@ record Fault(long at, Kind kind) implements Comparable<Fault> {
 
     @Override
     public String toString() {
-        return "%12.3f ms  %s".formatted(at / 1e6, kind instanceof Split(int parts) ? "Split" + sides(parts) : kind);
+        return "%12.3f ms  %s"
+                .formatted(at / 1e6, kind instanceof Partition(int sideMask) ? "Partition" + sides(sideMask) : kind);
     }
 
-    private static String sides(int parts) {
+    private static String sides(int sideMask) {
         return IntStream.range(0, Schedule.MAX_HOSTS)
-                .mapToObj(i -> (parts >> i & 1) == 0 ? "a" : "b")
+                .mapToObj(i -> (sideMask >> i & 1) == 0 ? "a" : "b")
                 .toList()
                 .toString();
     }

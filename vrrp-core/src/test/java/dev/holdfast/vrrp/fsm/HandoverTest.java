@@ -18,11 +18,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What happens between a planned resignation and the release: priority 200, version 3, advertisements every second. */
+/**
+ * Tests the period between a planned resignation and the release of the VIPs. The router has priority 200, and sends
+ * version 3 advertisements every second.
+ */
 class HandoverTest {
     private static final long SECOND = 1_000_000_000L;
     private static final long MILLI = 1_000_000L;
-    /** A clock may start anywhere; this one is below zero all the time. */
+    /** A monotonic clock has an arbitrary origin. This one stays negative throughout the tests. */
     private static final long T0 = -100 * SECOND;
 
     private static final long WAIT = 255 * SECOND / 256 + SECOND / 4;
@@ -39,8 +42,8 @@ class HandoverTest {
         return TestSettings.of(VrrpVersion.V3, OWN, priority, SECOND, true, 0, VrrpState.BACKUP);
     }
 
-    /** MASTER at T0, and at once told to hand over or to leave. */
-    private void begin(boolean forGood) {
+    /** Makes the router MASTER, and tells it to hand over or to leave at T0. */
+    private void begin(boolean leaves) {
         router.start(T0 - 10 * SECOND);
         long due = router.deadlineNanos();
         router.timerExpired(due);
@@ -48,7 +51,7 @@ class HandoverTest {
             router.timerExpired(router.deadlineNanos());
         }
         actions.clear();
-        if (forGood) {
+        if (leaves) {
             router.leave(T0);
         } else {
             router.handOver(T0);
@@ -82,7 +85,7 @@ class HandoverTest {
         }
         assertThat(router.state()).isEqualTo(VrrpState.BACKUP);
         router.timerExpired(router.deadlineNanos());
-        assertThat(router.state()).as("nobody else is there").isEqualTo(VrrpState.MASTER);
+        assertThat(router.state()).as("no other router is advertising").isEqualTo(VrrpState.MASTER);
     }
 
     @Test
@@ -133,7 +136,7 @@ class HandoverTest {
         assertThat(router.deadlineNanos()).isEqualTo(T0 + 600 * MILLI + ANNOUNCEMENT_TIMEOUT_NANOS);
         hear(T0 + 2 * SECOND, 100);
         assertThat(take())
-                .as("whatever happens after its time releases first")
+                .as("any event after the deadline first releases the VIPs")
                 .containsExactly(changed(VrrpState.BACKUP, TransitionReason.HANDED_OVER), RELEASE);
     }
 
@@ -320,7 +323,9 @@ class HandoverTest {
         router.faultRaised(T0 + SECOND, TransitionReason.TRACKER_FAILED);
         router.priorityChanged(T0 + SECOND, 255);
         router.faultCleared(T0 + 2 * SECOND);
-        assertThat(router.state()).as("not even as the owner").isEqualTo(VrrpState.BACKUP);
+        assertThat(router.state())
+                .as("stays BACKUP even with the owner's priority")
+                .isEqualTo(VrrpState.BACKUP);
         for (int i = 2; i < 20; i++) {
             hear(T0 + i * SECOND + 600 * MILLI, 100);
             router.timerExpired(T0 + (i + 1) * SECOND);
@@ -345,8 +350,8 @@ class HandoverTest {
 
     @ParameterizedTest
     @CsvSource({"true, INIT, STOPPED", "false, BACKUP, STALLED"})
-    void givesUpRoleAfterStallDuringHandover(boolean forGood, VrrpState to, TransitionReason reason) {
-        begin(forGood);
+    void givesUpRoleAfterStallDuringHandover(boolean leaves, VrrpState to, TransitionReason reason) {
+        begin(leaves);
         router.timerExpired(T0 + WAIT + router.masterDownNanos() + 1);
 
         assertThat(take()).containsExactly(changed(to, reason), RELEASE);

@@ -34,7 +34,7 @@ record Schedule(
 
     static final int MAX_HOSTS = 5;
 
-    /** The VIP, which is also the only one of some owners. */
+    /** The VIP. For some address owners, it is also their only address. */
     static final IpAddress VIP = IpAddress.parse("10.9.9.9");
 
     /** One in this many schedules uses signing, which takes ten times as long to simulate. */
@@ -45,7 +45,7 @@ record Schedule(
      */
     private static final int CLOCK_STEP_SECONDS = 1000;
 
-    /** Far more than a bad oscillator; enough to break the order of neighboring priorities. */
+    /** Far more than a bad oscillator drifts, and enough to reorder the deadlines of adjacent priorities. */
     static final int MAX_DRIFT_PPM = 5000;
 
     /** How long the period of faults lasts, in {@link #interval}s. */
@@ -61,11 +61,11 @@ record Schedule(
         FAULT,
         STALL,
         PAUSE,
-        CUT,
-        SLEEPING_BACKUPS
+        ISOLATE,
+        STALL_BACKUPS
     }
 
-    /** The schedule of this seed. */
+    /** Generates the schedule for a seed. */
     static Schedule of(long seed) {
         // Not java.util.Random: its first draws are nearly the same for all small seeds.
         SplittableRandom random = new SplittableRandom(seed);
@@ -82,11 +82,11 @@ record Schedule(
         long preemptDelay = random.nextBoolean() ? 0 : random.nextLong(5 * interval);
         boolean drifting = random.nextBoolean();
         int count = random.nextInt(2, MAX_HOSTS + 1);
-        // Few different priorities, so that equal ones are common.
+        // Often use only a few distinct priorities, so that ties are common.
         int spread = random.nextBoolean() ? 3 : 254;
         boolean signed = random.nextInt(ONE_SIGNED_IN) == 0;
         if (signed) {
-            // A handover waits for 250 ms beside the skew, and the question and its answer travel in that time too.
+            // A handover waits for the skew time plus 250 ms, and a challenge and its response must fit into that.
             maxDelay = Math.min(maxDelay, 10_000_000);
         }
         List<RouterSettings> hosts = new ArrayList<>();
@@ -94,8 +94,8 @@ record Schedule(
         boolean owned = false;
         for (int i = 0; i < count; i++) {
             boolean owner = random.nextInt(12) == 0;
-            // Of two such owners neither hears the other. With a wrong clock it takes an ARP probe to hear one, every 3
-            // s.
+            // Allow only one owner that sends from the VIP, because two would drop each other's packets. Also avoid
+            // signing: with a wrong clock, such an owner is only noticed by the ARP probe that runs every 3 s.
             boolean hasNoOtherAddress = owner && !owned && !signed && random.nextBoolean();
             owned |= owner;
             hosts.add(TestSettings.of(
@@ -121,7 +121,7 @@ record Schedule(
             faults.add(new Fault(at, kind(random, random.nextInt(count), interval, longestFactor)));
         }
         if (random.nextInt(3) > 0) {
-            // Most of the time they all come back in the end, so that the last blow has somebody left to follow.
+            // Usually restore all hosts at the end, so that a successor exists for the final failure.
             for (int i = 0; i < count; i++) {
                 faults.add(new Fault(FAULT_INTERVALS * interval, new Fault.Boot(i)));
                 faults.add(new Fault(FAULT_INTERVALS * interval, new Fault.Tracker(i, false)));
@@ -141,7 +141,7 @@ record Schedule(
                 finalFailure);
     }
 
-    /** An address that no other host ever has; which of two hosts has the higher one depends on the number. */
+    /** Returns an address that no other host ever has. The number determines which host has the higher address. */
     static IpAddress address(int host, int number) {
         return new IpAddress(IpFamily.IPV4, 0, 0x0A000001L + (long) number * MAX_HOSTS + host);
     }
@@ -157,9 +157,9 @@ record Schedule(
 
     private static Fault.Kind kind(SplittableRandom random, int host, long interval, int longestFactor) {
         return switch (random.nextInt(23)) {
-            case 0 -> new Fault.Split(random.nextInt(1 << MAX_HOSTS));
-            case 1, 2 -> new Fault.Mend();
-            case 3 -> new Fault.Lose(random.nextInt(3) == 0 ? random.nextInt(600) : 0);
+            case 0 -> new Fault.Partition(random.nextInt(1 << MAX_HOSTS));
+            case 1, 2 -> new Fault.EndPartition();
+            case 3 -> new Fault.PacketLoss(random.nextInt(3) == 0 ? random.nextInt(600) : 0);
             case 4 -> new Fault.Kill(host);
             case 5 -> new Fault.ShutDown(host);
             case 6, 7 -> new Fault.Boot(host);
@@ -167,16 +167,16 @@ record Schedule(
             case 9 -> new Fault.Pause(host, random.nextLong(8 * interval));
             case 10 -> new Fault.Tracker(host, true);
             case 11 -> new Fault.Tracker(host, false);
-            case 12 -> new Fault.Slow(random.nextBoolean());
-            case 13 -> random.nextBoolean() ? new Fault.Deafen(host) : new Fault.Mute(host);
-            case 14 -> new Fault.Unstop();
+            case 12 -> new Fault.SlowLink(random.nextBoolean());
+            case 13 -> random.nextBoolean() ? new Fault.BlockIncoming(host) : new Fault.BlockOutgoing(host);
+            case 14 -> new Fault.Unblock();
             case 15 -> new Fault.Reload(host, random.nextInt(1, longestFactor + 1), random.nextBoolean());
             case 16 -> new Fault.Leave(host);
             case 17, 18 -> new Fault.Handover(host);
-            case 19 -> new Fault.Readdress(host, random.nextInt(40));
+            case 19 -> new Fault.ChangeAddress(host, random.nextInt(40));
             case 20 -> wrongClock(random, host);
-            // Rarely: it goes on advertising to everybody, which takes time.
-            case 21 -> new Fault.Foreign(random.nextInt(4) > 0 ? -1 : random.nextInt(256));
+            // Keep the foreign router rare, because its advertisements slow the simulation down.
+            case 21 -> new Fault.ForeignRouter(random.nextInt(4) > 0 ? -1 : random.nextInt(256));
             default -> new Fault.Priority(host, random.nextInt(1, 255));
         };
     }
@@ -195,6 +195,6 @@ record Schedule(
                     .append(" ppm");
         }
         faults.forEach(fault -> text.append('\n').append(fault));
-        return text.append("\nthen the last blow: ").append(finalFailure).toString();
+        return text.append("\nfinal failure: ").append(finalFailure).toString();
     }
 }

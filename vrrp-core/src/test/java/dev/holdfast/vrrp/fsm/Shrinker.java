@@ -9,10 +9,10 @@ final class Shrinker {
     private Shrinker() {}
 
     /**
-     * A shorter list that still fails, none of whose elements can be left out alone.
+     * Returns a sublist that still fails, and from which no single element can be removed.
      *
      * @param failing a list that fails
-     * @param fails whether a list with some of the elements, in their order, fails too; pure
+     * @param fails a pure function that tests whether a subsequence of the list also fails
      */
     static <T> List<T> shrink(List<T> failing, Predicate<List<T>> fails) {
         List<T> rest = failing;

@@ -44,11 +44,11 @@ import org.jspecify.annotations.Nullable;
  * faults, some host must have the VIPs throughout, and the former MASTER must not preempt its successor.
  */
 final class Simulation {
-    /** Many times what any schedule needs. */
+    /** Detects advertisement storms. A correct run needs only a fraction of this many steps. */
     private static final long MAX_STEPS = 100_000;
 
-    private static final int PARTS = 3;
-    private static final int CUT_OFF = 2;
+    private static final int PARTITIONS = 3;
+    private static final int ISOLATED = 2;
     private static final int VRID = 7;
     private static final List<IpAddress> VIPS = List.of(Schedule.VIP);
     private static final IpAddress FOREIGN_ROUTER = IpAddress.parse("10.1.0.1");
@@ -65,22 +65,22 @@ final class Simulation {
     private final AdvertisementReader reader = new AdvertisementReader();
     private final long interval;
     private final long maxDelay;
-    /** Any wait for a MASTER is shorter. */
+    /** The longest time that a partition may be without a MASTER. */
     private final long longestWait;
 
-    private final long longestContest;
-    /** One that speaks from the VIP. */
-    private final boolean hasLonelyOwner;
+    private final long longestOverlap;
+    /** Whether there is an address owner that sends from the VIP, because it has no other address. */
+    private final boolean hasOwnerSendingFromVip;
 
     private long now;
     private long scheduled;
     private int lossPermille;
     private boolean slow;
     private int foreignPriority = -1;
-    private long troubledUntil;
+    private long unstableUntil;
     private long lastTransition;
     private final long[] gapSince = {Long.MAX_VALUE, Long.MAX_VALUE, Long.MAX_VALUE};
-    private final long[] crowdedSince = {Long.MAX_VALUE, Long.MAX_VALUE, Long.MAX_VALUE};
+    private final long[] overlapSince = {Long.MAX_VALUE, Long.MAX_VALUE, Long.MAX_VALUE};
 
     private record Step(long at, long order, Runnable action) implements Comparable<Step> {
         @Override
@@ -99,18 +99,18 @@ final class Simulation {
         for (int i = 0; i < schedule.hosts().size(); i++) {
             hosts.add(new Host(i, schedule.hosts().get(i), schedule.driftPpm().get(i)));
         }
-        hasLonelyOwner = hosts.stream().anyMatch(Host::hasNoOtherAddress);
-        // Where clocks differ, a MASTER is heard when it answers, and whoever leaves may have to say so twice.
+        hasOwnerSendingFromVip = hosts.stream().anyMatch(Host::hasNoOtherAddress);
+        // With clock skew, a MASTER is only accepted after it answers a challenge, and may have to resign twice.
         longestWait = withDrift(4 * interval) + 2 * maxDelay + (schedule.signed() ? withDrift(longestHandover()) : 0);
-        longestContest = withDrift((schedule.signed() ? 2 : 1) * interval) + (schedule.signed() ? 5 : 3) * maxDelay;
+        longestOverlap = withDrift((schedule.signed() ? 2 : 1) * interval) + (schedule.signed() ? 5 : 3) * maxDelay;
     }
 
     /**
-     * Runs the schedule of this seed.
+     * Runs the schedule for a seed.
      *
-     * @param transitions hears the reason of each change of state
-     * @throws AssertionError if an invariant breaks; the message has the seed, the shortest list of faults found that
-     *     breaks one too, and what happened then
+     * @param transitions receives the reason for each state change
+     * @throws AssertionError if an invariant is violated; the message contains the seed, a minimal list of faults that
+     *     also fails, and the trace of that run
      */
     static void run(long seed, Consumer<TransitionReason> transitions) {
         Schedule schedule = Schedule.of(seed);
@@ -135,7 +135,7 @@ final class Simulation {
                                 first.getMessage(),
                                 schedule.faults().size(),
                                 shortest.size(),
-                                again == null ? "fails only at times: not deterministic" : again.getMessage(),
+                                again == null ? "the failure is not deterministic" : again.getMessage(),
                                 shrunk,
                                 String.join("\n", tail)),
                 again == null ? first : again);
@@ -152,30 +152,30 @@ final class Simulation {
 
     private void run() {
         for (Fault fault : schedule.faults()) {
-            schedule(fault.at(), () -> happen(fault.kind()));
+            schedule(fault.at(), () -> inject(fault.kind()));
         }
-        long troubleEnds = Schedule.FAULT_INTERVALS * interval;
-        runUntil(troubleEnds);
+        long faultsEnd = Schedule.FAULT_INTERVALS * interval;
+        runUntil(faultsEnd);
         lossPermille = 0;
         slow = false;
         hosts.forEach(Host::recover);
-        troubledUntil = now + 2 * interval;
+        unstableUntil = now + 2 * interval;
 
         long preemptDelay = hosts.stream()
                 .mapToLong(h -> h.settings.preemptDelayNanos())
                 .max()
                 .orElseThrow();
-        // A late advertisement, two waits of Master_Down, an advertisement to notice by, and the delay before a
-        // preemption.
+        // Allow for a late advertisement, two Master_Down_Intervals, one more advertisement for the routers to notice
+        // each other, and the preemption delay.
         long settling = withDrift(14 * interval + preemptDelay);
         if (hosts.stream().anyMatch(h -> h.router.isHandingOver())) {
             settling += withDrift(longestHandover());
         }
         settle(settling);
         switch (schedule.finalFailure()) {
-            case SLEEPING_BACKUPS -> letBackupsSleep();
+            case STALL_BACKUPS -> stallBackups();
             case LEAVE, HAND_OVER -> handOver();
-            default -> strike();
+            default -> failMaster();
         }
         settle(settling);
     }
@@ -192,10 +192,10 @@ final class Simulation {
     private void settle(long settling) {
         long settled = now + settling;
         runUntil(settled);
-        checkAgreement();
+        checkConvergence();
         runUntil(settled + 6 * interval);
-        checkAgreement();
-        check(lastTransition <= settled, "the state still changes long after the faults");
+        checkConvergence();
+        check(lastTransition <= settled, "the state still changes after the time allowed for convergence");
     }
 
     private void runUntil(long end) {
@@ -203,14 +203,14 @@ final class Simulation {
             steps.remove();
             now = step.at();
             step.action().run();
-            check(scheduled < MAX_STEPS, "a storm of advertisements");
-            watch();
+            check(scheduled < MAX_STEPS, "advertisement storm");
+            checkGapsAndOverlaps();
         }
         now = end;
-        watch();
+        checkGapsAndOverlaps();
     }
 
-    private void happen(Fault.Kind kind) {
+    private void inject(Fault.Kind kind) {
         note(kind);
         switch (kind) {
             case Fault.Boot(int host) -> hosts.get(host).boot();
@@ -220,29 +220,30 @@ final class Simulation {
             case Fault.Handover(int host) -> hosts.get(host).handOver();
             case Fault.Stall(int host, long nanos) -> hosts.get(host).stall(nanos, true);
             case Fault.Pause(int host, long nanos) -> hosts.get(host).stall(nanos, false);
-            case Fault.Split(int parts) -> hosts.forEach(h -> h.part = parts >> h.index & 1);
-            case Fault.Mend() -> hosts.forEach(h -> h.part = 0);
-            case Fault.Lose(int permille) -> lossPermille = permille;
-            case Fault.Slow(boolean on) -> slow = on;
-            case Fault.Deafen(int host) -> hosts.get(host).deaf = true;
-            case Fault.Mute(int host) -> hosts.get(host).mute = true;
-            case Fault.Unstop() -> hosts.forEach(Host::unstop);
+            case Fault.Partition(int sideMask) -> hosts.forEach(h -> h.partition = sideMask >> h.index & 1);
+            case Fault.EndPartition() -> hosts.forEach(h -> h.partition = 0);
+            case Fault.PacketLoss(int permille) -> lossPermille = permille;
+            case Fault.SlowLink(boolean on) -> slow = on;
+            case Fault.BlockIncoming(int host) -> hosts.get(host).incomingBlocked = true;
+            case Fault.BlockOutgoing(int host) -> hosts.get(host).outgoingBlocked = true;
+            case Fault.Unblock() -> hosts.forEach(Host::unblock);
             case Fault.Tracker(int host, boolean failed) ->
                 hosts.get(host)
-                        .happens(
+                        .deliver(
                                 failed
                                         ? new VrrpEvent.FaultRaised(TransitionReason.TRACKER_FAILED)
                                         : new VrrpEvent.FaultCleared());
             case Fault.Priority(int host, int priority) -> {
                 if (hosts.get(host).settings.priority() != RouterSettings.OWNER_PRIORITY) {
-                    hosts.get(host).happens(new VrrpEvent.PriorityChanged(priority));
+                    hosts.get(host).deliver(new VrrpEvent.PriorityChanged(priority));
                 }
             }
             case Fault.Reload(int host, int intervals, boolean preempt) ->
                 hosts.get(host).reload(intervals * schedule.shortest(), preempt);
-            case Fault.Readdress(int host, int number) -> hosts.get(host).readdress(Schedule.address(host, number));
+            case Fault.ChangeAddress(int host, int number) ->
+                hosts.get(host).changeAddress(Schedule.address(host, number));
             case Fault.SetClock(int host, int seconds) -> hosts.get(host).clockAhead = seconds;
-            case Fault.Foreign(int priority) -> {
+            case Fault.ForeignRouter(int priority) -> {
                 boolean isNew = foreignPriority < 0;
                 foreignPriority = priority;
                 if (isNew) {
@@ -250,23 +251,24 @@ final class Simulation {
                 }
             }
         }
-        // Advertisements that are on their way while the link is slow arrive up to two intervals later.
-        troubledUntil = Math.max(troubledUntil, now + 2 * interval);
+        // Advertisements that were sent while the link was slow arrive up to two intervals later.
+        unstableUntil = Math.max(unstableUntil, now + 2 * interval);
     }
 
-    /** Each connected part with a router that may serve has exactly one MASTER, and nobody there should preempt it. */
-    private void checkAgreement() {
-        for (int part = 0; part < PARTS; part++) {
-            int here = part;
-            List<Host> able =
-                    hosts.stream().filter(h -> h.part == here && h.isAble()).toList();
-            List<Host> masters = able.stream().filter(Host::isMaster).toList();
-            if (able.isEmpty()) {
+    /** Checks that each partition with an eligible router has exactly one MASTER, which no router should preempt. */
+    private void checkConvergence() {
+        for (int partition = 0; partition < PARTITIONS; partition++) {
+            int here = partition;
+            List<Host> eligible = hosts.stream()
+                    .filter(h -> h.partition == here && h.isEligible())
+                    .toList();
+            List<Host> masters = eligible.stream().filter(Host::isMaster).toList();
+            if (eligible.isEmpty()) {
                 continue;
             }
-            check(masters.size() == 1, "part ", part, " has the masters ", masters, " among ", able);
+            check(masters.size() == 1, "partition ", partition, " has the masters ", masters, " among ", eligible);
             Host master = masters.getFirst();
-            for (Host host : able) {
+            for (Host host : eligible) {
                 int priority = host.router.effectivePriority();
                 check(
                         priority <= master.router.effectivePriority()
@@ -279,82 +281,86 @@ final class Simulation {
         }
     }
 
-    /** Hits a MASTER that others could follow, and checks that the next one is as quick as the protocol promises. */
-    private void strike() {
-        Host master =
-                hosts.stream().filter(h -> h.isAble() && h.isMaster()).findAny().orElse(null);
+    /** Makes a MASTER fail, and checks that a successor takes over within the time that the protocol guarantees. */
+    private void failMaster() {
+        Host master = hosts.stream()
+                .filter(h -> h.isEligible() && h.isMaster())
+                .findAny()
+                .orElse(null);
         if (master == null) {
             return;
         }
         while (now - master.advertisedAt <= maxDelay) {
-            // An advertisement still on its way could overtake the resignation and take it back.
+            // An advertisement that is still in flight could arrive after the resignation and cancel it.
             runUntil(now + maxDelay);
         }
-        int part = master.part;
+        int partition = master.partition;
         note(schedule.finalFailure() + " " + master);
-        // Where clocks differ, a resignation is believed when it is repeated to one who asks, and these are gone by
-        // then.
+        // With clock skew, a resignation only counts when it is repeated in response to a challenge, which a stopped or
+        // faulty router no longer answers.
         boolean resigns = switch (schedule.finalFailure()) {
             case SHUT_DOWN, FAULT -> !schedule.signed();
             default -> false;
         };
         long wait = hosts.stream()
-                .filter(h -> h != master && h.part == part && h.isAble())
+                .filter(h -> h != master && h.partition == partition && h.isEligible())
                 .mapToLong(h -> resigns ? h.skewNanos() : h.router.masterDownNanos())
                 .min()
                 .orElse(Long.MAX_VALUE);
         switch (schedule.finalFailure()) {
-            case NONE, SLEEPING_BACKUPS, LEAVE, HAND_OVER -> {}
+            case NONE, STALL_BACKUPS, LEAVE, HAND_OVER -> {}
             case KILL -> master.kill();
             case SHUT_DOWN -> master.shutDown();
-            case FAULT -> master.happens(new VrrpEvent.FaultRaised(TransitionReason.TRACKER_FAILED));
+            case FAULT -> master.deliver(new VrrpEvent.FaultRaised(TransitionReason.TRACKER_FAILED));
             case STALL -> master.stall(withDrift(8 * interval), true);
             case PAUSE -> master.stall(withDrift(8 * interval), false);
-            case CUT -> master.part = CUT_OFF;
+            case ISOLATE -> master.partition = ISOLATED;
         }
         if (wait == Long.MAX_VALUE) {
             return;
         }
         runUntil(now + withDrift(wait) + 2 * maxDelay);
         check(
-                hosts.stream().anyMatch(h -> h.part == part && h.isAble() && h.isMaster()),
-                "nobody followed ",
+                hosts.stream().anyMatch(h -> h.partition == partition && h.isEligible() && h.isMaster()),
+                "no router took over from ",
                 master,
                 " within ",
                 wait,
                 " ns");
     }
 
-    /** Has a MASTER hand over or leave, and checks that the addresses are always with somebody. */
+    /** Makes a MASTER hand over or leave, and checks that some host has the VIPs at all times. */
     private void handOver() {
-        Host master =
-                hosts.stream().filter(h -> h.isAble() && h.isMaster()).findAny().orElse(null);
+        Host master = hosts.stream()
+                .filter(h -> h.isEligible() && h.isMaster())
+                .findAny()
+                .orElse(null);
         if (master == null || master.hasNoOtherAddress()) {
             return;
         }
         while (now - master.advertisedAt <= maxDelay) {
             runUntil(now + maxDelay);
         }
-        int part = master.part;
-        boolean forGood = schedule.finalFailure() == Schedule.FinalFailure.LEAVE;
+        int partition = master.partition;
+        boolean leaves = schedule.finalFailure() == Schedule.FinalFailure.LEAVE;
         List<Host> others = hosts.stream()
-                .filter(h -> h != master && h.part == part && h.isAble())
+                .filter(h -> h != master && h.partition == partition && h.isEligible())
                 .toList();
         long skew = others.stream().mapToLong(Host::skewNanos).min().orElse(Long.MAX_VALUE);
         note(schedule.finalFailure() + " " + master);
-        if (forGood) {
+        if (leaves) {
             master.leave();
         } else {
             master.handOver();
         }
         if (others.isEmpty()) {
             runUntil(now + withDrift(longestHandover()));
-            check(master.isMaster() != forGood, master, " was followed by nobody");
-            check(master.holdsAddresses != forGood, master, " was followed by nobody, holds: ", master.holdsAddresses);
+            check(master.isMaster() != leaves, master, " is in the wrong state without a successor");
+            check(master.holdsAddresses != leaves, master, " has no successor; has the VIPs: ", master.holdsAddresses);
             return;
         }
-        // Of two that follow at once the one that gives way may be heard last, and a short interval of its own makes us
-        // wait for the other one for too short a time.
+        // If two successors take over at once, the one that yields may be heard last. If its interval is shorter, the
+        // former MASTER then times out before it hears the other one.
         boolean sameInterval = others.stream()
                         .map(h -> h.settings.advertisementIntervalNanos())
                         .distinct()
@@ -364,15 +370,15 @@ final class Simulation {
         if (schedule.signed()) {
             followed += withDrift(longestHandover());
         } else if (others.stream().anyMatch(Host::hasNoOtherAddress)) {
-            // Heard from its second advertisement on.
+            // An owner that sends from the VIP is only heard from its second advertisement on.
             followed += withDrift(interval);
         }
         long over = followed + withDrift(longestHandover());
         while (now < over && !steps.isEmpty()) {
             runUntil(Math.min(over, Math.max(now, steps.element().at())));
             check(
-                    hosts.stream().anyMatch(h -> h.part == part && h.holdsAddresses),
-                    "the addresses are with nobody after ",
+                    hosts.stream().anyMatch(h -> h.partition == partition && h.holdsAddresses),
+                    "no host has the VIPs after ",
                     schedule.finalFailure(),
                     " of ",
                     master);
@@ -385,60 +391,63 @@ final class Simulation {
      * Checks that a BACKUP does not take over when it resumes from a pause in which it missed a live MASTER's
      * advertisements.
      */
-    private void letBackupsSleep() {
+    private void stallBackups() {
         long before = lastTransition;
         for (Host host : hosts) {
-            if (host.isAble() && !host.isMaster()) {
-                note(host + " sleeps");
+            if (host.isEligible() && !host.isMaster()) {
+                note(host + " stalls");
                 host.stall(withDrift(6 * interval), schedule.seed() % 2 == 0);
             }
         }
         runUntil(now + withDrift(11 * interval));
-        check(lastTransition == before, "a backup that slept took over from a living master");
+        check(lastTransition == before, "a stalled BACKUP took over from a live MASTER");
     }
 
     /** Checks that, without faults, a partition is only briefly without a MASTER or with two. */
-    private void watch() {
+    private void checkGapsAndOverlaps() {
         if (lossPermille > 0 || slow) {
-            troubledUntil = Math.max(troubledUntil, now + 2 * interval);
+            unstableUntil = Math.max(unstableUntil, now + 2 * interval);
         }
-        int[] able = new int[PARTS];
-        int[] masters = new int[PARTS];
-        int[] rivals = new int[PARTS];
-        int[] advertise = new int[PARTS];
+        int[] eligible = new int[PARTITIONS];
+        int[] masters = new int[PARTITIONS];
+        int[] rivals = new int[PARTITIONS];
+        int[] advertising = new int[PARTITIONS];
         for (Host host : hosts) {
-            if (host.deaf || host.mute) {
-                troubledUntil = Math.max(troubledUntil, now);
+            if (host.incomingBlocked || host.outgoingBlocked) {
+                unstableUntil = Math.max(unstableUntil, now);
             }
-            if (host.isAble()) {
-                able[host.part]++;
-                masters[host.part] += host.isMaster() ? 1 : 0;
+            if (host.isEligible()) {
+                eligible[host.partition]++;
+                masters[host.partition] += host.isMaster() ? 1 : 0;
                 boolean resigned = host.router.isHandingOver();
-                advertise[host.part] += host.isMaster() && !resigned ? 1 : 0;
-                // Until it has waited for long enough, it may not know of an owner that has claimed the address before.
-                boolean waits = resigned && !host.hearsClaimant && hasLonelyOwner;
-                rivals[host.part] += host.isMaster() && !waits ? 1 : 0;
+                advertising[host.partition] += host.isMaster() && !resigned ? 1 : 0;
+                // Until its wait ends, a resigned router may be unaware of an owner that claimed the VIP earlier.
+                boolean waits = resigned && !host.hearsClaimant && hasOwnerSendingFromVip;
+                rivals[host.partition] += host.isMaster() && !waits ? 1 : 0;
             }
         }
-        for (int part = 0; part < PARTS; part++) {
-            gapSince[part] = able[part] > 0 && masters[part] == 0 ? Math.min(gapSince[part], now) : Long.MAX_VALUE;
-            // Two that hand over at the same time are both silent, until the first has waited for long enough.
-            crowdedSince[part] =
-                    rivals[part] > 1 && advertise[part] > 0 ? Math.min(crowdedSince[part], now) : Long.MAX_VALUE;
+        for (int partition = 0; partition < PARTITIONS; partition++) {
+            gapSince[partition] = eligible[partition] > 0 && masters[partition] == 0
+                    ? Math.min(gapSince[partition], now)
+                    : Long.MAX_VALUE;
+            // Two routers that hand over at the same time are both silent until the first one's wait ends.
+            overlapSince[partition] = rivals[partition] > 1 && advertising[partition] > 0
+                    ? Math.min(overlapSince[partition], now)
+                    : Long.MAX_VALUE;
             check(
-                    now - Math.max(gapSince[part], troubledUntil) <= longestWait,
-                    "part ",
-                    part,
+                    now - Math.max(gapSince[partition], unstableUntil) <= longestWait,
+                    "partition ",
+                    partition,
                     " has been without a master for too long");
             check(
-                    now - Math.max(crowdedSince[part], troubledUntil) <= longestContest,
-                    "part ",
-                    part,
-                    " has two masters that hear each other and both stay");
+                    now - Math.max(overlapSince[partition], unstableUntil) <= longestOverlap,
+                    "partition ",
+                    partition,
+                    " has had two masters for too long");
         }
     }
 
-    /** Of another virtual router, which all hosts hear. */
+    /** Delivers an advertisement from the unrelated virtual router to all hosts, and schedules the next one. */
     private void foreignAdvertisement() {
         if (foreignPriority >= 0) {
             RouterSettings any = schedule.hosts().getFirst();
@@ -472,30 +481,37 @@ final class Simulation {
         }
         sender.messages++;
         for (Host receiver : hosts) {
-            if (receiver == sender || receiver.part != sender.part || sender.mute || receiver.deaf) {
+            if (receiver == sender
+                    || receiver.partition != sender.partition
+                    || sender.outgoingBlocked
+                    || receiver.incomingBlocked) {
                 continue;
             }
             // The loss and delay of an advertisement must not depend on earlier ones, or shrinking a schedule would
             // change the remaining events.
-            long fate = draw(sender.index, receiver.index, sender.messages);
-            boolean lost = (fate >>> 10 & 0x3FF) < lossPermille * 1024L / 1000;
-            int copies = lost ? 0 : (fate & 0x3F) == 0 ? 2 : 1;
+            long randomBits = draw(sender.index, receiver.index, sender.messages);
+            boolean lost = (randomBits >>> 10 & 0x3FF) < lossPermille * 1024L / 1000;
+            int copies = lost ? 0 : (randomBits & 0x3F) == 0 ? 2 : 1;
             long longest = slow ? 2 * interval : maxDelay;
             for (int i = 0; i < copies; i++) {
-                long delay = 1 + (fate >>> (20 + i)) % longest;
+                long delay = 1 + (randomBits >>> (20 + i)) % longest;
                 schedule(now + delay, () -> receiver.receive(source, message));
             }
         }
     }
 
-    /** Gratuitous ARP and its like: as late and as unreliable as advertisements. */
+    /** Simulates a gratuitous ARP, with the same delay and loss as advertisements. */
     private void announce(Host sender) {
         sender.announcements++;
         for (Host receiver : hosts) {
-            long fate = draw(sender.index + 16, receiver.index, sender.announcements);
-            boolean lost = (fate >>> 10 & 0x3FF) < lossPermille * 1024L / 1000;
-            if (receiver != sender && receiver.part == sender.part && !sender.mute && !receiver.deaf && !lost) {
-                long delay = 1 + (fate >>> 20) % (slow ? 2 * interval : maxDelay);
+            long randomBits = draw(sender.index + 16, receiver.index, sender.announcements);
+            boolean lost = (randomBits >>> 10 & 0x3FF) < lossPermille * 1024L / 1000;
+            if (receiver != sender
+                    && receiver.partition == sender.partition
+                    && !sender.outgoingBlocked
+                    && !receiver.incomingBlocked
+                    && !lost) {
+                long delay = 1 + (randomBits >>> 20) % (slow ? 2 * interval : maxDelay);
                 schedule(now + delay, receiver::hearAnnouncement);
             }
         }
@@ -513,7 +529,7 @@ final class Simulation {
         steps.add(new Step(at, scheduled++, action));
     }
 
-    /** As long on the slowest clock. */
+    /** Extends a duration by the maximum clock drift. */
     private static long withDrift(long nanos) {
         return nanos + nanos / 1_000_000 * 2 * Schedule.MAX_DRIFT_PPM + 1;
     }
@@ -524,7 +540,7 @@ final class Simulation {
         }
     }
 
-    /** @param message its parts, put together only when it is needed */
+    /** Fails unless the condition holds. The parts of the message are only joined on failure. */
     private static void check(boolean holds, Object... message) {
         if (!holds) {
             throw new AssertionError(Stream.of(message).map(String::valueOf).collect(Collectors.joining()));
@@ -542,44 +558,44 @@ final class Simulation {
         private boolean faulty;
         private boolean holdsAddresses;
         private boolean leaving;
-        private boolean deaf;
-        private boolean mute;
-        private int part;
+        private boolean incomingBlocked;
+        private boolean outgoingBlocked;
+        private int partition;
 
         private long stalledUntil;
-        private boolean hearsWhileStalled;
+        private boolean queuesWhileStalled;
         private final List<Runnable> socket = new ArrayList<>();
         private long wakeUp = Long.MAX_VALUE;
-        private long alarms;
+        private long timersScheduled;
 
         private @Nullable HmacAuthentication hmac;
         private int clockAhead;
-        private long askAgainAt;
+        private long nextChallengeAt;
         private boolean hearsClaimant;
 
         private long messages;
         private long advertisements;
-        private long occasions;
+        private long triggers;
         private long lastAdvertisement;
         private long advertisedAt;
         private long announcements;
         private long leftMasterAt;
-        /** Since it was last sure of its role. */
+        /** Whether the router has resigned since it last announced the VIPs. */
         private boolean handedOver;
 
         Host(int index, RouterSettings settings, int driftPpm) {
             this.index = index;
             this.settings = settings;
             this.driftPpm = driftPpm;
-            this.router = new VirtualRouter(settings, this::carryOut);
+            this.router = new VirtualRouter(settings, this::perform);
         }
 
         long utcSeconds() {
             return UTC + clockAhead + now / 1_000_000_000;
         }
 
-        /** Whether it could be MASTER now. */
-        boolean isAble() {
+        /** Returns whether the host could be MASTER now. */
+        boolean isEligible() {
             return running && !faulty && !leaving && now >= stalledUntil;
         }
 
@@ -587,18 +603,18 @@ final class Simulation {
             return state == VrrpState.MASTER;
         }
 
-        /** The wait after a resignation. */
+        /** Returns Skew_Time, which is how long the router waits after a MASTER resigns. */
         long skewNanos() {
             return TimerMath.skewNanos(settings.version(), router.effectivePriority(), router.activeIntervalNanos());
         }
 
-        /** This host's clock: another origin, another rate. */
+        /** Returns the time on this host's clock, which has its own origin and rate. */
         private long localTime() {
             return now + now / 1_000_000 * driftPpm - (index + 1) * 10L * interval;
         }
 
-        /** When that clock will say this, or a little earlier. */
-        private long trueTime(long local) {
+        /** Converts a time on this host's clock to simulation time, rounding down. */
+        private long simulationTime(long local) {
             long sinceOrigin = local + (index + 1) * 10L * interval;
             return sinceOrigin - sinceOrigin / (1_000_000 + driftPpm) * driftPpm - 2L * Math.abs(driftPpm);
         }
@@ -611,13 +627,13 @@ final class Simulation {
                 holdsAddresses = false;
                 wakeUp = Long.MAX_VALUE;
                 state = VrrpState.INIT;
-                router = new VirtualRouter(settings, this::carryOut);
+                router = new VirtualRouter(settings, this::perform);
                 hmac = schedule.signed()
                         ? new HmacAuthentication(SIGNED, IpFamily.IPV4, settings.version(), VRID)
                         : null;
-                askAgainAt = Long.MIN_VALUE;
+                nextChallengeAt = Long.MIN_VALUE;
                 hearsClaimant = false;
-                happens(new VrrpEvent.Start());
+                deliver(new VrrpEvent.Start());
             }
         }
 
@@ -630,20 +646,20 @@ final class Simulation {
         }
 
         void shutDown() {
-            happens(new VrrpEvent.Stop());
+            deliver(new VrrpEvent.Stop());
             if (now >= stalledUntil) {
                 running = false;
             }
         }
 
         void leave() {
-            happens(new VrrpEvent.Leave());
+            deliver(new VrrpEvent.Leave());
         }
 
-        /** Nobody can take an address from a host that has no other one; the engine rejects. */
+        /** Requests a handover, unless the VIP is the host's only address, in which case the engine would reject it. */
         void handOver() {
             if (!hasNoOtherAddress()) {
-                happens(new VrrpEvent.Handover());
+                deliver(new VrrpEvent.Handover());
             }
         }
 
@@ -653,12 +669,12 @@ final class Simulation {
 
         void hearAnnouncement() {
             if (now < stalledUntil) {
-                if (hearsWhileStalled) {
+                if (queuesWhileStalled) {
                     socket.add(this::hearAnnouncement);
                 }
             } else if (router.holdsAddresses()) {
                 hearsClaimant |= isMaster();
-                obey(new VrrpEvent.SuccessorAnnounced());
+                applyEvent(new VrrpEvent.SuccessorAnnounced());
             }
         }
 
@@ -667,48 +683,48 @@ final class Simulation {
                 return;
             }
             stalledUntil = now + nanos;
-            hearsWhileStalled = hears;
+            queuesWhileStalled = hears;
             long end = stalledUntil;
             schedule(end, () -> {
                 if (stalledUntil == end) {
-                    wake();
+                    resume();
                 }
             });
         }
 
-        /** What waits in the socket comes first, then the timers, as in the engine. */
-        private void wake() {
+        /** Ends a stall. As in the engine, queued packets are processed before timers. */
+        private void resume() {
             stalledUntil = now;
-            troubledUntil = Math.max(troubledUntil, now);
-            note(this + " wakes up");
+            unstableUntil = Math.max(unstableUntil, now);
+            note(this + " resumes");
             List<Runnable> waiting = List.copyOf(socket);
             socket.clear();
             waiting.forEach(Runnable::run);
-            ring(wakeUp);
+            fireTimer(wakeUp);
         }
 
         void recover() {
-            unstop();
+            unblock();
             if (now < stalledUntil) {
-                wake();
+                resume();
             }
         }
 
-        void unstop() {
-            deaf = false;
-            mute = false;
+        void unblock() {
+            incomingBlocked = false;
+            outgoingBlocked = false;
         }
 
         void reload(long advertisementInterval, boolean preempt) {
-            occur(() -> {
+            runOrQueue(() -> {
                 reconfigure(settings.source(), advertisementInterval, preempt);
-                happens(new VrrpEvent.ResumePreemption());
+                deliver(new VrrpEvent.ResumePreemption());
             });
         }
 
-        void readdress(IpAddress source) {
+        void changeAddress(IpAddress source) {
             if (!hasNoOtherAddress()) {
-                occur(() -> reconfigure(source, settings.advertisementIntervalNanos(), settings.preempt()));
+                runOrQueue(() -> reconfigure(source, settings.advertisementIntervalNanos(), settings.preempt()));
             }
         }
 
@@ -723,12 +739,12 @@ final class Simulation {
                     settings.initialState(),
                     settings.lowerPriorityNoAdvertisement(),
                     settings.higherPrioritySendAdvertisement());
-            happens(new VrrpEvent.Reconfigured(settings));
+            deliver(new VrrpEvent.Reconfigured(settings));
         }
 
         void receive(IpAddress source, ByteBuffer message) {
             if (now < stalledUntil) {
-                if (hearsWhileStalled) {
+                if (queuesWhileStalled) {
                     socket.add(() -> receive(source, message));
                 }
                 return;
@@ -736,32 +752,35 @@ final class Simulation {
             if (!running || (holdsAddresses && !hearsClaimant && source.equals(Schedule.VIP))) {
                 return;
             }
-            RejectReason refusal = reader.read(
+            RejectReason rejection = reader.read(
                     message, IpFamily.IPV4, 0, source.low(), 0, Advertisement.GROUP_IPV4.low(), hmac != null);
-            check(refusal == null, "refused: ", refusal);
-            if (reader.isForeignRouter(VIPS) || !isBelieved(source)) {
+            check(rejection == null, "rejected: ", rejection);
+            if (reader.isForeignRouter(VIPS) || !authenticate(source)) {
                 return;
             }
             if (reader.priority() == 0) {
-                occasions++;
+                triggers++;
             }
-            // Half of the hosts are mute by a packet filter of their own, which they know of.
-            router.setCanSend(!mute || index % 2 == 0);
-            obey(new VrrpEvent.AdvertisementReceived(reader.priority(), source, reader.intervalNanos()));
+            // On half of the hosts, a local packet filter does the blocking, so they see that sending fails.
+            router.setCanSend(!outgoingBlocked || index % 2 == 0);
+            applyEvent(new VrrpEvent.AdvertisementReceived(reader.priority(), source, reader.intervalNanos()));
         }
 
-        /** By its signature, as the engine does it; asks and answers where clocks differ. */
-        private boolean isBelieved(IpAddress source) {
+        /** Verifies the signature as the engine does, and sends or answers a challenge if the clocks differ. */
+        private boolean authenticate(IpAddress source) {
             if (hmac == null) {
                 return true;
             }
-            RejectReason doubt = hmac.verify(reader, source.high(), source.low(), utcSeconds());
+            RejectReason rejection = hmac.verify(reader, source.high(), source.low(), utcSeconds());
             boolean takesPart = state == VrrpState.MASTER || state == VrrpState.BACKUP;
             boolean resigned = router.isHandingOver();
-            if (doubt != null) {
-                check(doubt == RejectReason.HMAC_STALE || doubt == RejectReason.HMAC_REPLAY, "refused: ", doubt);
-                if (takesPart && now >= askAgainAt && hmac.challenge(draw(index, 0xFE, messages))) {
-                    pauseQuestions();
+            if (rejection != null) {
+                check(
+                        rejection == RejectReason.HMAC_STALE || rejection == RejectReason.HMAC_REPLAY,
+                        "rejected: ",
+                        rejection);
+                if (takesPart && now >= nextChallengeAt && hmac.challenge(draw(index, 0xFE, messages))) {
+                    delayNextChallenge();
                     broadcast(this, router.effectivePriority());
                 }
                 return false;
@@ -772,31 +791,31 @@ final class Simulation {
                 }
                 return false;
             }
-            pauseQuestions();
+            delayNextChallenge();
             return true;
         }
 
-        private void pauseQuestions() {
-            askAgainAt = now + router.activeIntervalNanos() / 8;
+        private void delayNextChallenge() {
+            nextChallengeAt = now + router.activeIntervalNanos() / 8;
         }
 
-        /** Something other than an advertisement or the timer; a stalled process hears of it when it goes on. */
-        void happens(VrrpEvent event) {
-            occur(() -> {
-                occasions++;
+        /** Delivers an event other than an advertisement or a timer. A stalled process receives it when it resumes. */
+        void deliver(VrrpEvent event) {
+            runOrQueue(() -> {
+                triggers++;
                 if (running) {
                     faulty = event instanceof VrrpEvent.FaultRaised
                             || (faulty && !(event instanceof VrrpEvent.FaultCleared));
                     leaving |= event instanceof VrrpEvent.Leave;
                 }
-                obey(event);
+                applyEvent(event);
                 if (event instanceof VrrpEvent.Stop) {
                     running = false;
                 }
             });
         }
 
-        private void occur(Runnable what) {
+        private void runOrQueue(Runnable what) {
             if (now < stalledUntil) {
                 socket.add(what);
             } else {
@@ -804,7 +823,7 @@ final class Simulation {
             }
         }
 
-        private void obey(VrrpEvent event) {
+        private void applyEvent(VrrpEvent event) {
             if (!running) {
                 return;
             }
@@ -812,7 +831,7 @@ final class Simulation {
                 note(this + " <- " + event);
             }
             event.applyTo(router, localTime());
-            check(state == router.state(), "a change of state was not told");
+            check(state == router.state(), "a state change was not reported");
             check(holdsAddresses == router.holdsAddresses(), this, " holds addresses: ", holdsAddresses);
             check(
                     isMaster()
@@ -822,63 +841,63 @@ final class Simulation {
                     " holds addresses for too long");
             boolean waits = state == VrrpState.MASTER || state == VrrpState.BACKUP || holdsAddresses;
             check(waits == (router.deadlineNanos() != Long.MAX_VALUE), this, " has the wrong deadline");
-            setAlarm();
+            scheduleTimer();
             if (leaving && state == VrrpState.INIT && !holdsAddresses) {
                 running = false;
             }
         }
 
-        private void setAlarm() {
+        private void scheduleTimer() {
             long due = router.deadlineNanos();
             if (due == Long.MAX_VALUE || due == wakeUp) {
                 return;
             }
             wakeUp = due;
-            // A little late, as timers are; alarms that a later deadline has overtaken ring all the same.
-            long late = 1 + draw(index, 0xFF, alarms++) % maxDelay;
-            schedule(Math.max(trueTime(due), now) + late, () -> ring(due));
+            // Like real timers, these fire slightly late. A timer also fires if a later deadline has superseded it.
+            long late = 1 + draw(index, 0xFF, timersScheduled++) % maxDelay;
+            schedule(Math.max(simulationTime(due), now) + late, () -> fireTimer(due));
         }
 
-        private void ring(long due) {
+        private void fireTimer(long due) {
             if (now < stalledUntil) {
                 return;
             }
             if (due == wakeUp) {
                 wakeUp = Long.MAX_VALUE;
             }
-            obey(new VrrpEvent.TimerExpired());
+            applyEvent(new VrrpEvent.TimerExpired());
         }
 
-        private void carryOut(VrrpAction action) {
+        private void perform(VrrpAction action) {
             if (trace != null) {
                 note(this + " -> " + action);
             }
             switch (action) {
                 case SendAdvertisement(int priority) -> sendAdvertisement(priority);
                 case AcquireAddresses() -> {
-                    check(isMaster(), this, " acquires as no master");
+                    check(isMaster(), this, " acquires the VIPs without being MASTER");
                     check(!holdsAddresses || handedOver, this, " acquires twice");
                     holdsAddresses = true;
                 }
                 case ReleaseAddresses() -> {
-                    check(!isMaster() && holdsAddresses, this, " releases twice or as master");
+                    check(!isMaster() && holdsAddresses, this, " releases the VIPs twice or while MASTER");
                     holdsAddresses = false;
                     hearsClaimant = false;
                 }
                 case Announce() -> {
-                    check(isMaster() && holdsAddresses, this, " announces what it does not hold");
+                    check(isMaster() && holdsAddresses, this, " announces VIPs that it does not own");
                     check(!router.isHandingOver(), this, " has resigned and announces");
                     handedOver = false;
                     announce(this);
                 }
                 case StateChanged(VrrpState from, VrrpState to, TransitionReason reason) -> {
-                    check(from == state && to != from, this, " tells ", action);
+                    check(from == state && to != from, this, " reports an inconsistent ", action);
                     if (isMaster()) {
                         leftMasterAt = localTime();
                     }
                     state = to;
                     lastTransition = now;
-                    occasions++;
+                    triggers++;
                     lastAdvertisement = localTime();
                     transitions.accept(reason);
                 }
@@ -886,22 +905,22 @@ final class Simulation {
         }
 
         private void sendAdvertisement(int priority) {
-            check(isMaster(), this, " advertises");
+            check(isMaster(), this, " advertises without being MASTER");
             check(priority == 0 || router.state() == VrrpState.MASTER, this, " advertises while leaving");
             check(priority == 0 || priority == router.effectivePriority(), this, " sends the priority ", priority);
             check(priority == 0 || !router.isHandingOver(), this, " has resigned and advertises");
             handedOver |= router.isHandingOver();
-            long patience = handedOver ? Handover.waitNanos(settings) : 0;
+            long handoverWait = handedOver ? Handover.waitNanos(settings) : 0;
             check(
                     localTime() - lastAdvertisement
-                            <= TimerMath.masterDownNanos(settings.version(), 1, interval) + patience,
+                            <= TimerMath.masterDownNanos(settings.version(), 1, interval) + handoverWait,
                     this,
-                    " slept and speaks before it has listened");
+                    " advertises after a stall without listening first");
             lastAdvertisement = localTime();
             advertisedAt = now;
             advertisements++;
-            // By its timer, and twice in each interval of a rival.
-            long accountedFor = 8 + 4 * now / schedule.shortest() + 2 * occasions;
+            // Allow for the periodic advertisements, and for two answers in each interval of a rival.
+            long accountedFor = 8 + 4 * now / schedule.shortest() + 2 * triggers;
             check(advertisements <= accountedFor, this, " sends too many advertisements");
             broadcast(this, priority);
         }

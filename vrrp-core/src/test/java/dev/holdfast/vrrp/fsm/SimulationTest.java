@@ -13,10 +13,10 @@ import org.junit.jupiter.api.Test;
 
 @Tag("slow")
 class SimulationTest {
-    /** How many schedules are run. */
+    /** The system property that sets the number of schedules to run. */
     private static final String SCHEDULES = "holdfast.simulation.schedules";
 
-    /** The seed of the first one; with one schedule, to repeat a failure. */
+    /** The system property that sets the first seed. To reproduce a failure, set it and run one schedule. */
     private static final String SEED = "holdfast.simulation.seed";
 
     private static final Set<TransitionReason> NOT_SIMULATED =

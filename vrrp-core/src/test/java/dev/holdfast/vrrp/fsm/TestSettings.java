@@ -31,7 +31,7 @@ public final class TestSettings {
                 RouterSettings.DEFAULT_DOWN_TIMER_ADVERTISEMENTS);
     }
 
-    /** Uses the defaults: answers every other MASTER, also one that wins. */
+    /** Uses the default behavior toward other MASTERs, which is to answer all of them, even one that wins. */
     public static RouterSettings of(
             VrrpVersion version,
             IpAddress source,

@@ -44,18 +44,18 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.FieldSource;
 
 /**
- * Every state with every event: where it leads, what it does, and when the timer is due then. Version 3, priority 100,
- * advertisements every second, own address 10.0.0.5, preempting.
+ * Tests every event in every state, and checks the next state, the actions and the next deadline. The router uses
+ * version 3, priority 100, an interval of one second, the address 10.0.0.5 and preemption.
  */
 class VirtualRouterTableTest {
-    /** A clock may start anywhere; this one steps over zero in the middle. */
+    /** A monotonic clock has an arbitrary origin. This one crosses zero during the tests. */
     private static final long T0 = -2_000_000_000L;
 
     private static final long SECOND = 1_000_000_000L;
     private static final long SKEW = 609_375_000L;
     private static final long MASTER_DOWN_TIME = 3 * SECOND + SKEW;
-    private static final long SLEPT = MASTER_DOWN_TIME + 1;
-    /** The longest Skew_Time and what the way may take. */
+    private static final long STALL_TIME = MASTER_DOWN_TIME + 1;
+    /** How long a handover waits for a successor: the longest Skew_Time plus a margin for network delay. */
     private static final long SUCCESSOR_TIME = 255 * SECOND / 256 + SECOND / 4;
 
     private static final long NEVER = Long.MIN_VALUE;
@@ -77,14 +77,14 @@ class VirtualRouterTableTest {
     private static final RouterSettings OWNER = TestSettings.of(VrrpVersion.V3, OWN, 255, SECOND, true, 0, BACKUP);
 
     /**
-     * One row.
+     * One transition.
      *
-     * @param from the state before
-     * @param after how long after that state was entered the event comes, in ns
+     * @param from the state before the event
+     * @param after the time from entering that state to the event, in nanoseconds
      * @param event the event
-     * @param to the state afterwards
-     * @param due when the timer is due, in ns after the event; NEVER: not
-     * @param actions what is done
+     * @param to the expected state
+     * @param due the expected time from the event to the next deadline, in nanoseconds, or NEVER
+     * @param actions the expected actions
      */
     record Row(VrrpState from, long after, VrrpEvent event, VrrpState to, long due, List<VrrpAction> actions) {
         @Override
@@ -142,7 +142,7 @@ class VirtualRouterTableTest {
                     ADVERTISEMENT,
                     ACQUIRE,
                     ANNOUNCE),
-            // So late that a living MASTER must have spoken meanwhile: listens again.
+            // The timer is so late that the router may have missed a live MASTER, so it listens again.
             row(BACKUP, MASTER_DOWN_TIME + SECOND + 1, new TimerExpired(), BACKUP, MASTER_DOWN_TIME),
             row(BACKUP, SECOND, new PriorityChanged(200), BACKUP, 2 * SECOND + 56 * SECOND / 256),
             row(BACKUP, SECOND, new PriorityChanged(50), BACKUP, 2 * SECOND + 206 * SECOND / 256),
@@ -214,24 +214,31 @@ class VirtualRouterTableTest {
                     RELEASE),
             row(MASTER, SECOND - 1, new TimerExpired(), MASTER, 1),
             row(MASTER, SECOND, new TimerExpired(), MASTER, SECOND, ADVERTISEMENT),
-            // A late one does not put off the next one; those that are due already are left out.
+            // A late advertisement does not delay the next one, and missed ones are skipped.
             row(MASTER, SECOND + SECOND / 4, new TimerExpired(), MASTER, SECOND - SECOND / 4, ADVERTISEMENT),
             row(MASTER, MASTER_DOWN_TIME, new TimerExpired(), MASTER, 4 * SECOND - MASTER_DOWN_TIME, ADVERTISEMENT),
-            // One that slept gives up before anything else, and says nothing.
-            row(MASTER, SLEPT, new TimerExpired(), BACKUP, MASTER_DOWN_TIME, changed(MASTER, BACKUP, STALLED), RELEASE),
+            // A stalled MASTER gives up its role before anything else, without sending an advertisement.
             row(
                     MASTER,
-                    SLEPT,
+                    STALL_TIME,
+                    new TimerExpired(),
+                    BACKUP,
+                    MASTER_DOWN_TIME,
+                    changed(MASTER, BACKUP, STALLED),
+                    RELEASE),
+            row(
+                    MASTER,
+                    STALL_TIME,
                     advertisement(50, LOWER),
                     BACKUP,
                     MASTER_DOWN_TIME,
                     changed(MASTER, BACKUP, STALLED),
                     RELEASE),
-            row(MASTER, SLEPT, advertisement(0, LOWER), BACKUP, SKEW, changed(MASTER, BACKUP, STALLED), RELEASE),
-            row(MASTER, SLEPT, advertisement(200, OWN), MASTER, SECOND - SLEPT),
+            row(MASTER, STALL_TIME, advertisement(0, LOWER), BACKUP, SKEW, changed(MASTER, BACKUP, STALLED), RELEASE),
+            row(MASTER, STALL_TIME, advertisement(200, OWN), MASTER, SECOND - STALL_TIME),
             row(
                     MASTER,
-                    SLEPT,
+                    STALL_TIME,
                     new PriorityChanged(200),
                     BACKUP,
                     3 * SECOND + 56 * SECOND / 256,
@@ -239,7 +246,7 @@ class VirtualRouterTableTest {
                     RELEASE),
             row(
                     MASTER,
-                    SLEPT,
+                    STALL_TIME,
                     new Reconfigured(SLOWER),
                     BACKUP,
                     2 * MASTER_DOWN_TIME,
@@ -247,7 +254,7 @@ class VirtualRouterTableTest {
                     RELEASE),
             row(
                     MASTER,
-                    SLEPT,
+                    STALL_TIME,
                     new FaultRaised(INTERFACE_DOWN),
                     FAULT,
                     NEVER,
@@ -256,7 +263,7 @@ class VirtualRouterTableTest {
                     changed(BACKUP, FAULT, INTERFACE_DOWN)),
             row(
                     MASTER,
-                    SLEPT,
+                    STALL_TIME,
                     new Stop(),
                     INIT,
                     NEVER,
@@ -285,10 +292,17 @@ class VirtualRouterTableTest {
             row(MASTER, 1, new Handover(), MASTER, SUCCESSOR_TIME, RESIGN),
             row(MASTER, 1, new SuccessorAnnounced(), MASTER, SECOND - 1),
             row(MASTER, 1, new ResumePreemption(), MASTER, SECOND - 1),
-            row(MASTER, SLEPT, new Handover(), BACKUP, MASTER_DOWN_TIME, changed(MASTER, BACKUP, STALLED), RELEASE),
             row(
                     MASTER,
-                    SLEPT,
+                    STALL_TIME,
+                    new Handover(),
+                    BACKUP,
+                    MASTER_DOWN_TIME,
+                    changed(MASTER, BACKUP, STALLED),
+                    RELEASE),
+            row(
+                    MASTER,
+                    STALL_TIME,
                     new Leave(),
                     INIT,
                     NEVER,
@@ -342,7 +356,7 @@ class VirtualRouterTableTest {
         }
     }
 
-    /** The time at which the state was entered. */
+    /** Brings the router into a state, and returns the time at which it entered that state. */
     private static long bringTo(VirtualRouter router, VrrpState state) {
         switch (state) {
             case INIT -> {}

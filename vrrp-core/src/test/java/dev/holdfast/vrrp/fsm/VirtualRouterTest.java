@@ -128,7 +128,7 @@ class VirtualRouterTest {
         VirtualRouter router = started(v3(100));
         advertisement(router, T0 + SECOND, 200, SECOND / 10);
         advertisement(router, T0 + SECOND + MILLI, 0, SECOND);
-        // The skew is one of the interval adopted before: a resignation has none of its own to adopt.
+        // The skew time is based on the previously adopted interval, because a resignation's interval is ignored.
         long due = T0 + SECOND + MILLI + 156 * (SECOND / 10) / 256;
         assertThat(router.deadlineNanos()).isEqualTo(due);
 
@@ -216,7 +216,8 @@ class VirtualRouterTest {
             router.timerExpired(now + SECOND / 2);
         }
 
-        // First heard after 1 s; obeyed until before 6 s; three intervals and 0.41 s of skew after the last one at 5 s.
+        // The MASTER is first heard at 1 s, so the delay ends at 6 s. The last advertisement that counts arrives at 5
+        // s, and is followed by three intervals and 0.41 s of skew time.
         assertThat(now + SECOND / 2).isEqualTo(T0 + 8 * SECOND + SECOND / 2);
         assertThat(lastChange().reason()).isEqualTo(TransitionReason.PREEMPTED_LOWER_PRIORITY);
     }
@@ -368,7 +369,7 @@ class VirtualRouterTest {
         router.timerExpired(T0 + 4 * SECOND);
         actions.clear();
 
-        // The successor's advertisements waited in the socket, the first thing it sees after waking up.
+        // The successor's advertisements were queued in the socket, so the router sees them first when it resumes.
         for (int i = 0; i < 3; i++) {
             advertisement(router, T0 + 20 * SECOND, 50, SECOND);
         }
@@ -404,7 +405,7 @@ class VirtualRouterTest {
     @Test
     void measuresStallFromLastAdvertisementSent() {
         VirtualRouter router = started(v3(255));
-        // Late by nearly an interval: the beat says 0, the advertisement went out at 0.9 s.
+        // The timer is nearly one interval late, so the advertisement goes out 0.9 s after it was due.
         router.timerExpired(T0 + SECOND + 900 * MILLI);
 
         router.timerExpired(T0 + SECOND + 900 * MILLI + 3 * SECOND);

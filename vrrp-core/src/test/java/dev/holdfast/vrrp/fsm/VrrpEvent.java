@@ -7,19 +7,19 @@ import dev.holdfast.vrrp.net.IpAddress;
  * the router's methods directly; tables, recordings and the simulator use events.
  */
 public sealed interface VrrpEvent {
-    /** Leave INIT. */
+    /** Starts the router, which leaves INIT. */
     record Start() implements VrrpEvent {}
 
     /**
-     * A checked advertisement for this virtual router arrived.
+     * A valid advertisement for this virtual router arrived.
      *
      * @param priority 0..255
      * @param source the sender's address
-     * @param intervalNanos the advertisement interval it carries
+     * @param intervalNanos the sender's advertisement interval
      */
     record AdvertisementReceived(int priority, IpAddress source, long intervalNanos) implements VrrpEvent {}
 
-    /** The time of {@link VirtualRouter#deadlineNanos()} has come. */
+    /** The deadline from {@link VirtualRouter#deadlineNanos()} was reached. */
     record TimerExpired() implements VrrpEvent {}
 
     /**
@@ -30,7 +30,7 @@ public sealed interface VrrpEvent {
     record PriorityChanged(int priority) implements VrrpEvent {}
 
     /**
-     * The host cannot serve any more.
+     * The host can no longer serve the VIPs.
      *
      * @param reason what failed
      */
@@ -42,26 +42,26 @@ public sealed interface VrrpEvent {
     /**
      * The configuration changed.
      *
-     * @param settings the settings from now on
+     * @param settings the new settings
      */
     record Reconfigured(RouterSettings settings) implements VrrpEvent {}
 
-    /** Stop at once: resign and release. */
+    /** Stops the router immediately. A MASTER resigns and releases the VIPs. */
     record Stop() implements VrrpEvent {}
 
-    /** Stop with a handover. */
+    /** Stops the router after a handover. */
     record Leave() implements VrrpEvent {}
 
     /** An operator wants another router to be MASTER. */
     record Handover() implements VrrpEvent {}
 
-    /** The successor in a handover told the neighbors that it has the addresses. */
+    /** During a handover, the successor announced the VIPs to the neighbors. */
     record SuccessorAnnounced() implements VrrpEvent {}
 
-    /** An operator reloaded: priorities count again, after a handover. */
+    /** An operator reloaded the configuration, which ends the suspension of preemption after a handover. */
     record ResumePreemption() implements VrrpEvent {}
 
-    /** Calls the method that the event names. */
+    /** Calls the router's method that corresponds to this event. */
     default void applyTo(VirtualRouter router, long now) {
         switch (this) {
             case VrrpEvent.Start() -> router.start(now);

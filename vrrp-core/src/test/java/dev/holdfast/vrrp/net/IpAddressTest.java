@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The form that people write and look for: RFC 5952 section 4. */
+/** Tests parsing and formatting, including the canonical IPv6 form of RFC 5952 section 4. */
 class IpAddressTest {
     @ParameterizedTest
     @CsvSource({
@@ -35,7 +35,7 @@ class IpAddressTest {
         for (int i = 0; i < 10_000; i++) {
             byte[] bytes = new byte[16];
             random.nextBytes(bytes);
-            // Many zero groups, to meet all their patterns.
+            // Generate many zero groups, to cover all the ways in which they can be compressed.
             for (int group = 0; group < 8; group++) {
                 if (random.nextInt(3) > 0) {
                     bytes[2 * group] = 0;

@@ -20,18 +20,19 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Two or three hosts on two links, a virtual router on each link and both in one group, while links are cut, hosts fail
- * and restart: on each host the two never differ, and after the trouble one host holds both.
+ * Simulates two or three hosts on two links, with one virtual router per link and both in one sync group. Links are
+ * cut, and hosts fail and restart. The two routers of a host must always be in the same state, and after the faults,
+ * one host must be MASTER of both.
  */
 @Tag("slow")
 class SyncGroupSimulationTest {
     private static final long INTERVAL = 1_000_000_000L;
     private static final int LINKS = 2;
 
-    /** The seed of the first schedule. */
+    /** The system property that sets the first seed. */
     private static final String SEED = "holdfast.simulation.seed";
 
-    /** How many of the protocol's schedules are run; here it is one for each 25, for these take longer. */
+    /** The system property that sets the number of schedules. This test is slower, so it runs only 1/25 as many. */
     private static final String SCHEDULES = "holdfast.simulation.schedules";
 
     @Test
@@ -55,7 +56,7 @@ class SyncGroupSimulationTest {
         private final PriorityQueue<Step> steps = new PriorityQueue<>();
         private final List<Host> hosts = new ArrayList<>();
         private final boolean[] cut = new boolean[LINKS];
-        /** Who has the higher address on one link has the lower one on the other. */
+        /** Whether the host with the higher address on one link has the lower address on the other. */
         private final boolean crossed;
 
         private long now;
@@ -76,13 +77,13 @@ class SyncGroupSimulationTest {
             hosts.forEach(host -> at(random.nextLong(INTERVAL), host::start));
             long end = 40 * INTERVAL;
             for (long at = 0; at < end; at += random.nextLong(1, 5 * INTERVAL)) {
-                at(at, this::trouble);
+                at(at, this::injectFault);
             }
             runUntil(end);
             cut[0] = false;
             cut[1] = false;
             hosts.forEach(host -> {
-                host.mend();
+                host.repair();
                 host.start();
             });
             runUntil(end + 20 * INTERVAL);
@@ -90,13 +91,15 @@ class SyncGroupSimulationTest {
             List<Host> masters = hosts.stream()
                     .filter(host -> host.group.state() == VrrpState.MASTER)
                     .toList();
-            assertThat(masters).as("seed %d: hosts that hold both", seed).hasSize(1);
+            assertThat(masters)
+                    .as("seed %d: hosts that are MASTER of the group", seed)
+                    .hasSize(1);
             assertThat(hosts.stream().filter(host -> host.group.state() == VrrpState.BACKUP))
-                    .as("seed %d: the others", seed)
+                    .as("seed %d: hosts that are BACKUP", seed)
                     .hasSize(hosts.size() - 1);
         }
 
-        private void trouble() {
+        private void injectFault() {
             Host host = hosts.get(random.nextInt(hosts.size()));
             int link = random.nextInt(LINKS);
             switch (random.nextInt(6)) {
@@ -105,7 +108,7 @@ class SyncGroupSimulationTest {
                 case 2 -> host.stop();
                 case 3 -> host.start();
                 case 4 -> host.fault(link);
-                default -> host.mend();
+                default -> host.repair();
             }
         }
 
@@ -116,7 +119,7 @@ class SyncGroupSimulationTest {
                 step.action().run();
                 for (Host host : hosts) {
                     assertThat(host.routers.get(0).state())
-                            .as("seed %d at %d ns: both of a host", seed, now)
+                            .as("seed %d at %d ns: both routers of a host have the same state", seed, now)
                             .isEqualTo(host.routers.get(1).state());
                 }
             }
@@ -148,7 +151,7 @@ class SyncGroupSimulationTest {
                             preempt,
                             0,
                             VrrpState.BACKUP);
-                    routers.add(new VirtualRouter(settings, action -> carryOut(link, action)));
+                    routers.add(new VirtualRouter(settings, action -> perform(link, action)));
                 }
                 group = new SyncGroup("both", routers, true);
             }
@@ -168,7 +171,7 @@ class SyncGroupSimulationTest {
                 settle();
             }
 
-            void mend() {
+            void repair() {
                 routers.forEach(router -> router.faultCleared(now));
                 settle();
             }
@@ -188,7 +191,7 @@ class SyncGroupSimulationTest {
                 }
             }
 
-            private void carryOut(int link, VrrpAction action) {
+            private void perform(int link, VrrpAction action) {
                 if (!(action instanceof VrrpAction.SendAdvertisement(int priority)) || cut[link]) {
                     return;
                 }

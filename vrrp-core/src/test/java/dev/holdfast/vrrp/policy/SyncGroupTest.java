@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Three members of one group on one host; priority 100, an advertisement each second. */
+/** Tests a sync group with three members on one host. Each has priority 100 and an interval of one second. */
 class SyncGroupTest {
     private static final long SECOND = 1_000_000_000L;
     private static final long MASTER_DOWN = 3_609_375_000L;
@@ -30,8 +30,8 @@ class SyncGroupTest {
     private long now;
 
     /**
-     * The group's states before, what happens to its first member, its states after (B, M, F, I; R: BACKUP and ready),
-     * and who resigned.
+     * Each row has the members' states, an event for the first member, the resulting states, and which members
+     * resigned. States are given by their initial, and R is a BACKUP that is ready to take over.
      */
     @ParameterizedTest
     @CsvSource(textBlock = """
@@ -63,7 +63,7 @@ class SyncGroupTest {
         bringTo(before);
         actions.forEach(List::clear);
 
-        happens(event);
+        deliver(event);
 
         assertThat(states()).isEqualTo(after);
         assertThat(actions.stream()
@@ -110,7 +110,7 @@ class SyncGroupTest {
     @Test
     void reportsSyncGroupAsReasonForFollowers() {
         bringTo("MMM");
-        happens("higher advertisement");
+        deliver("higher advertisement");
 
         assertThat(actions.get(0))
                 .contains(new VrrpAction.StateChanged(
@@ -125,7 +125,7 @@ class SyncGroupTest {
         members.get(1).faultRaised(now, TransitionReason.INTERFACE_DOWN);
         settle();
 
-        happens("mend");
+        deliver("mend");
         assertThat(states()).isEqualTo("FFF");
 
         members.get(1).faultCleared(now);
@@ -187,7 +187,7 @@ class SyncGroupTest {
                 .withMessageContaining("the sync group empty needs at least one member");
     }
 
-    private void happens(String event) {
+    private void deliver(String event) {
         VirtualRouter first = members.getFirst();
         switch (event) {
             case "higher advertisement" -> advertisement(first, 200);
@@ -225,7 +225,7 @@ class SyncGroupTest {
             }
         }
         if (states.startsWith("F")) {
-            happens("fault");
+            deliver("fault");
         }
         assertThat(states()).isEqualTo(states);
     }
@@ -238,7 +238,7 @@ class SyncGroupTest {
         group.settle(now);
         String settled = states();
         group.settle(now);
-        assertThat(states()).as("settled once is settled").isEqualTo(settled);
+        assertThat(states()).as("settling again changes nothing").isEqualTo(settled);
     }
 
     private String states() {

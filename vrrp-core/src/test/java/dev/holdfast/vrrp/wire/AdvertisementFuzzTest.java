@@ -20,11 +20,12 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Whatever arrives as protocol 112: it is rejected by name, or it means what its bytes say. */
+/** Checks that any VRRP packet is either rejected with a reason or decoded correctly. */
 @Tag("fuzz")
 @Timeout(60)
 class AdvertisementFuzzTest {
-    // The first byte of an input says how the rest is taken; a wrong checksum or HMAC would hide most of the reader.
+    // The first byte of an input holds these flags. Without repairing the checksum and the HMAC, most inputs would
+    // never get past those checks.
     private static final int IPV6 = 0x01;
     private static final int TRAILER_ALLOWED = 0x02;
     private static final int REPAIR = 0x04;
@@ -35,7 +36,7 @@ class AdvertisementFuzzTest {
     private static final HmacSettings KEYS = new HmacSettings(
             List.of(new HmacKey(1, new byte[32]), new HmacKey(7, new byte[64])), 7, HmacMode.ENFORCE, 5);
 
-    private static final Set<RejectReason> OF_READER = EnumSet.of(
+    private static final Set<RejectReason> READER_REASONS = EnumSet.of(
             RejectReason.TRUNCATED,
             RejectReason.UNKNOWN_VRID,
             RejectReason.VERSION,
@@ -43,11 +44,12 @@ class AdvertisementFuzzTest {
             RejectReason.LENGTH,
             RejectReason.CHECKSUM,
             RejectReason.ZERO_INTERVAL);
-    private static final Set<RejectReason> OF_IPV4_HEADER =
+    private static final Set<RejectReason> IPV4_HEADER_REASONS =
             EnumSet.of(RejectReason.TRUNCATED, RejectReason.IP_HEADER, RejectReason.FRAGMENT, RejectReason.TTL);
-    private static final Set<RejectReason> OF_HMAC = EnumSet.range(RejectReason.HMAC_MISSING, RejectReason.HMAC_REPLAY);
+    private static final Set<RejectReason> HMAC_REASONS =
+            EnumSet.range(RejectReason.HMAC_MISSING, RejectReason.HMAC_REPLAY);
 
-    /** What keepalived sent, as it was and with everything switched on. */
+    /** Returns keepalived's packets as seeds, both unchanged and with all flags set. */
     static Stream<byte[]> captures() {
         return Captures.ALL.stream().flatMap(capture -> {
             byte[] packet = capture.packet();
@@ -84,7 +86,7 @@ class AdvertisementFuzzTest {
         ByteBuffer datagram = ByteBuffer.wrap(packet);
         RejectReason refused = header.read(datagram, 255);
         if (refused != null) {
-            assertThat(OF_IPV4_HEADER).contains(refused);
+            assertThat(IPV4_HEADER_REASONS).contains(refused);
             assertThat(datagram).isEqualTo(ByteBuffer.wrap(packet));
             return;
         }
@@ -108,9 +110,9 @@ class AdvertisementFuzzTest {
 
         assertThat(exact.position()).isZero();
         assertThat(exact.limit()).isEqualTo(message.length);
-        whatSurroundsItDoesNotMatter(before, source, destination, trailerAllowed, refused);
+        assertIndependentOfBuffer(before, source, destination, trailerAllowed, refused);
         if (refused != null) {
-            assertThat(OF_READER).contains(refused);
+            assertThat(READER_REASONS).contains(refused);
             return;
         }
         assertThat(reader.hasTrailer()).isIn(false, trailerAllowed);
@@ -136,8 +138,8 @@ class AdvertisementFuzzTest {
                 trailerAllowed);
     }
 
-    /** The same message inside a larger buffer of the other byte order is judged alike. */
-    private static void whatSurroundsItDoesNotMatter(
+    /** Checks that the result is the same if the message lies within a larger buffer of the other byte order. */
+    private static void assertIndependentOfBuffer(
             byte[] message,
             IpAddress source,
             IpAddress destination,
@@ -162,18 +164,18 @@ class AdvertisementFuzzTest {
         byte[] again = new byte[AdvertisementWriter.length(said)];
         AdvertisementWriter.encode(said, source, destination, ByteBuffer.wrap(again));
         byte[] expected = Arrays.copyOf(message, reader.trailerAt());
-        boolean plain = !forget(expected, reader);
+        boolean plain = !clearIgnoredFields(expected, reader);
         assertThat(withoutChecksum(again)).isEqualTo(withoutChecksum(expected));
         long alone = InternetChecksum.sum(ByteBuffer.wrap(expected), 0, expected.length);
         boolean summedAlone = said.version() == VrrpVersion.V3 && InternetChecksum.fold(alone) == 0xFFFF;
         if (plain && !summedAlone && !reader.hasTrailer()) {
-            // An old keepalived sums a unicast advertisement as if it went to the group.
+            // Old keepalived versions compute the checksum of a unicast advertisement with the multicast address.
             boolean unicast = destination.family() == IpFamily.IPV4
                     && !destination.toInetAddress().isMulticastAddress();
             byte[] old = new byte[again.length];
             AdvertisementWriter.encode(
                     said, source, unicast ? Advertisement.GROUP_IPV4 : destination, ByteBuffer.wrap(old));
-            // All ones and all zeros are the same checksum.
+            // In ones' complement, 0xFFFF and 0x0000 are the same checksum.
             assertThat(checksum(expected) % 0xFFFF).isIn(checksum(again) % 0xFFFF, checksum(old) % 0xFFFF);
         }
 
@@ -183,8 +185,8 @@ class AdvertisementFuzzTest {
         assertThat(rereader.toAdvertisement()).isEqualTo(said);
     }
 
-    /** Takes out what a reader ignores; tells whether there was any of it. */
-    private static boolean forget(byte[] message, AdvertisementReader reader) {
+    /** Clears the fields that the reader ignores, and returns whether that changed the message. */
+    private static boolean clearIgnoredFields(byte[] message, AdvertisementReader reader) {
         byte[] original = message.clone();
         if (reader.version() == VrrpVersion.V3) {
             message[AdvertisementWriter.AUTH_TYPE_OFFSET] &= 0x0F;
@@ -215,11 +217,11 @@ class AdvertisementFuzzTest {
             assertThat(refused).isNull();
             assertThat(hmac.verify(reader, source.high(), source.low(), NOW)).isEqualTo(RejectReason.HMAC_REPLAY);
         } else {
-            assertThat(refused).isNotNull().isIn(OF_HMAC);
+            assertThat(refused).isNotNull().isIn(HMAC_REASONS);
         }
     }
 
-    /** Signs the last 28 bytes of what looks like a message, whether it is one or not. */
+    /** Writes a signature into the last 28 bytes, whether or not the message is valid. */
     private static boolean sign(byte[] message, IpAddress source) {
         if (message.length < AdvertisementWriter.HEADER_LENGTH + HmacTrailer.LENGTH
                 || message.length > 8 + 255 * 16 + 8 + HmacTrailer.LENGTH) {
@@ -234,7 +236,7 @@ class AdvertisementFuzzTest {
         return true;
     }
 
-    /** Gives the message the checksum that its sender would. */
+    /** Writes the correct checksum into the message. */
     private static void repair(byte[] message, IpAddress source, IpAddress destination, boolean trailerAllowed) {
         if (message.length < AdvertisementWriter.HEADER_LENGTH) {
             return;

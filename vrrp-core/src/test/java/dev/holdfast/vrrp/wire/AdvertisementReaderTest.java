@@ -64,8 +64,8 @@ class AdvertisementReaderTest {
         assertThat(buffer.order()).isEqualTo(ByteOrder.LITTLE_ENDIAN);
     }
 
-    /** One way for each reason to go wrong, on a packet that is otherwise right. */
-    static final List<Arguments> REFUSED = List.of(
+    /** For each reject reason, a packet that is valid except for that one defect. */
+    static final List<Arguments> REJECTED = List.of(
             arguments(RejectReason.TRUNCATED, V2, change(m -> Arrays.copyOf(m, 0))),
             arguments(RejectReason.TRUNCATED, V3, change(m -> Arrays.copyOf(m, 7))),
             arguments(RejectReason.UNKNOWN_VRID, V2, set(1, 0)),
@@ -90,7 +90,7 @@ class AdvertisementReaderTest {
             arguments(RejectReason.CHECKSUM, V3_IPV6, set(2, 99)),
             arguments(RejectReason.ZERO_INTERVAL, V2, checksummed(V2, set(5, 0))),
             arguments(RejectReason.ZERO_INTERVAL, V3, checksummed(V3, set(5, 0))),
-            // The upper four bits are reserved: they make no interval.
+            // The upper four bits are reserved, and are not part of the interval.
             arguments(
                     RejectReason.ZERO_INTERVAL,
                     V3,
@@ -98,7 +98,7 @@ class AdvertisementReaderTest {
             arguments(RejectReason.ZERO_INTERVAL, V3_IPV6, checksummed(V3_IPV6, set(5, 0))));
 
     @ParameterizedTest
-    @FieldSource("REFUSED")
+    @FieldSource("REJECTED")
     void rejectsWithReason(RejectReason reason, Capture capture, UnaryOperator<byte[]> change) {
         byte[] message = change.apply(AdvertisementWriterTest.bytes(capture.message()));
 
@@ -107,7 +107,7 @@ class AdvertisementReaderTest {
 
     @Test
     void accountsForEveryRejectReason() {
-        Set<Object> inTable = REFUSED.stream().map(row -> row.get()[0]).collect(Collectors.toSet());
+        Set<Object> inTable = REJECTED.stream().map(row -> row.get()[0]).collect(Collectors.toSet());
         Set<RejectReason> ofIpv4Header = Set.of(RejectReason.IP_HEADER, RejectReason.FRAGMENT, RejectReason.TTL);
         Set<RejectReason> ofAuthenticate = Set.of(RejectReason.AUTH_TYPE, RejectReason.AUTH_DATA);
         Set<RejectReason> needConfiguration = Set.of(
@@ -163,7 +163,7 @@ class AdvertisementReaderTest {
                 .isEqualTo(RejectReason.CHECKSUM);
     }
 
-    /** keepalived up to 1.3.6 has the group in the checksum of what it sends to a peer. */
+    /** Up to version 1.3.6, keepalived computes the checksum of unicast packets with the multicast address. */
     @Test
     void acceptsUnicastWithMulticastChecksum() {
         IpAddress peer = IpAddress.parse("10.77.0.14");
@@ -265,7 +265,7 @@ class AdvertisementReaderTest {
             byte[] bytes = new byte[random.nextInt(80)];
             random.nextBytes(bytes);
             if (bytes.length > 3 && random.nextBoolean()) {
-                // Gets past the first checks.
+                // Make the packet pass the first checks.
                 bytes[0] = (byte) (random.nextBoolean() ? 0x21 : 0x31);
                 bytes[3] = (byte) random.nextInt(4);
             }
@@ -320,7 +320,7 @@ class AdvertisementReaderTest {
         };
     }
 
-    /** The change, and then a checksum that is right again. */
+    /** Returns an operator that applies the change and then corrects the checksum. */
     private static UnaryOperator<byte[]> checksummed(Capture capture, UnaryOperator<byte[]> change) {
         return message -> {
             byte[] changed = change.apply(message);

@@ -88,7 +88,7 @@ class AdvertisementWriterTest {
         return bytes;
     }
 
-    /** As some routers want it: RFC 9568 section 5.2.8. */
+    /** Some routers expect this form. See RFC 9568 section 5.2.8. */
     @Test
     void checksumWithoutPseudoHeaderIgnoresDestination() {
         Advertisement advertisement = new Advertisement(

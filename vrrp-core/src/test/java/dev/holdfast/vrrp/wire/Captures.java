@@ -7,8 +7,8 @@ import java.util.HexFormat;
 import java.util.List;
 
 /**
- * What keepalived 2.2.7 (Debian 12) sends, captured with tcpdump on a veth pair: for IPv4 whole datagrams, for IPv6 the
- * 40-byte header and the message. The sender is 10.77.0.13, or fe80::6899:28ff:feb4:7cb7.
+ * Packets from keepalived 2.2.7 (Debian 12), captured with tcpdump on a veth pair. Each includes its IP header. The
+ * sender is 10.77.0.13 or fe80::6899:28ff:feb4:7cb7.
  */
 final class Captures {
     static final IpAddress SENDER = IpAddress.parse("10.77.0.13");
@@ -18,7 +18,7 @@ final class Captures {
     private static final Authentication NONE = new Authentication.None();
     private static final Authentication PASS = new Authentication.Pass("PostgresReplication");
 
-    /** One captured packet and what its configuration says is in it. */
+    /** A captured packet, and the advertisement that it should contain according to keepalived's configuration. */
     record Capture(String name, String hex, Advertisement meaning) {
         IpFamily family() {
             return meaning.addresses().getFirst().family();
@@ -32,12 +32,12 @@ final class Captures {
             return family() == IpFamily.IPV4 ? Advertisement.GROUP_IPV4 : Advertisement.GROUP_IPV6;
         }
 
-        /** The packet with its IP header. */
+        /** Returns the packet with its IP header. */
         byte[] packet() {
             return HexFormat.of().parseHex(hex);
         }
 
-        /** The VRRP message alone. */
+        /** Returns the VRRP message without the IP header. */
         ByteBuffer message() {
             byte[] packet = packet();
             int header = family() == IpFamily.IPV4 ? 20 : 40;

@@ -36,7 +36,7 @@ class HmacAuthenticationTest {
     private static final IpAddress PEER = IpAddress.parse("fe80::20");
 
     /**
-     * Whole messages with their trailers. The first two are the images in the appendix of draft-cassen-vrrp-auth-hmac, the next
+     * Complete messages with their trailers. The first two are the examples in the appendix of draft-cassen-vrrp-auth-hmac, the next
      * three are captures of keepalived 2.4.3. The messages of the others are captures of keepalived 2.2.7, their trailers were
      * made with Python's hmac module, like this:
      * <pre>
@@ -115,7 +115,8 @@ class HmacAuthenticationTest {
         IpAddress from = IpAddress.parse(source);
         long sequence = HexFormat.fromHexDigitsToLong(trailer, 8, 8 + 16);
 
-        // Sixteen bits of a second's fraction; as many advertisements within it as the counter says.
+        // The sequence number ends with a 16-bit fraction of a second and a 16-bit counter. Sign repeatedly at the same
+        // time until the counter matches.
         int nanos = (int) Math.ceilDiv((sequence >>> 16 & 0xFFFF) * 1_000_000_000L, 65_536);
         for (long counter = 0; counter <= (sequence & 0xFFFF); counter++) {
             authentication.sign(packet, from.high(), from.low(), sequence >>> 32, nanos);
@@ -127,7 +128,7 @@ class HmacAuthenticationTest {
         assertThat(packet.position()).isEqualTo(3);
     }
 
-    /** One byte of the IPv6 image of the draft, changed. */
+    /** Changes one byte of the draft's IPv6 example. */
     @ParameterizedTest
     @CsvSource(textBlock = """
             2,  HMAC_BAD
@@ -147,7 +148,7 @@ class HmacAuthenticationTest {
         byte[] image = draftIpv6();
         image[offset] ^= 1;
         ByteBuffer packet = ByteBuffer.wrap(image);
-        mendChecksum(packet, SENDER);
+        fixChecksum(packet, SENDER);
 
         assertThat(verify(enforce(HmacSettings.MONOTONIC), packet, SENDER, NOW)).isEqualTo(expected);
     }
@@ -158,7 +159,7 @@ class HmacAuthenticationTest {
         HmacAuthentication another = new HmacAuthentication(
                 new HmacSettings(List.of(KEY), 1, HmacMode.ENFORCE, 0), IpFamily.IPV6, VrrpVersion.V3, 52);
 
-        // The checksum has the source in it too, so the packet is read as the true sender's.
+        // The checksum also covers the source, so read the packet with the real sender's address.
         assertThat(read(packet, "fe80::10", "fe80::20")).isNull();
         assertThat(enforce(0).verify(reader, OTHER.high(), OTHER.low(), NOW)).isEqualTo(RejectReason.HMAC_BAD);
         assertThat(another.verify(reader, SENDER.high(), SENDER.low(), NOW)).isEqualTo(RejectReason.HMAC_BAD);
@@ -181,8 +182,10 @@ class HmacAuthenticationTest {
 
         assertThat(authentication.trailerLength()).isEqualTo(trailerLength);
         assertThat(verify(authentication, ByteBuffer.wrap(image), SENDER, NOW)).isNull();
-        assertThat(verify(authentication, mended(alone), SENDER, NOW)).isEqualTo(unsigned);
-        assertThat(verify(authentication, mended(forgery), SENDER, NOW)).isEqualTo(forged);
+        assertThat(verify(authentication, withValidChecksum(alone), SENDER, NOW))
+                .isEqualTo(unsigned);
+        assertThat(verify(authentication, withValidChecksum(forgery), SENDER, NOW))
+                .isEqualTo(forged);
     }
 
     @Test
@@ -240,10 +243,10 @@ class HmacAuthenticationTest {
                 .isEqualTo(expected);
     }
 
-    /** A host that boots in the past, one whose clock is ahead, and one that went back, in either mode. */
+    /** Covers a host that boots with its clock in the past, a clock that is ahead, and a clock that was set back. */
     @ParameterizedTest
     @CsvSource({"5, -3600, HMAC_STALE", "5, 3600, HMAC_STALE", "5, -1700000000, HMAC_STALE", "0, -3600, HMAC_REPLAY"})
-    void acceptsAnswerToChallengeDespiteClockSkew(int window, int senderIsAhead, RejectReason refusal) {
+    void acceptsAnswerToChallengeDespiteClockSkew(int window, int senderIsAhead, RejectReason rejection) {
         HmacAuthentication master = enforce(window);
         HmacAuthentication backup = enforce(window);
         HmacAuthentication third = enforce(window);
@@ -251,7 +254,7 @@ class HmacAuthenticationTest {
             assertThat(verify(backup, signed(enforce(0), NOW), SENDER, NOW)).isNull();
         }
         assertThat(verify(backup, signed(master, NOW + senderIsAhead), SENDER, NOW))
-                .isEqualTo(refusal);
+                .isEqualTo(rejection);
         assertThat(backup.secondsAhead()).isEqualTo(senderIsAhead);
 
         assertThat(backup.challenge(42)).isTrue();
@@ -267,16 +270,16 @@ class HmacAuthenticationTest {
         assertThat(backup.messageKind()).isEqualTo(HmacAuthentication.MessageKind.ADVERTISEMENT);
         assertThat(verify(backup, answer, SENDER, NOW)).isNull();
         assertThat(backup.messageKind())
-                .as("the same answer again")
+                .as("a replay of the response")
                 .isEqualTo(HmacAuthentication.MessageKind.RESPONSE_TO_OTHER_HOST);
         assertThat(sequence(signed(master, NOW + senderIsAhead)) >>> 32)
-                .as("what it says next is an advertisement again")
+                .as("the next packet is a normal advertisement")
                 .isEqualTo((NOW + senderIsAhead) & 0xFFFF_FFFFL);
     }
 
     /**
-     * All that was ever said, questions and answers too, said again in any order to a host whose clock shows none of
-     * those times: it asks each time, and nothing passes for an advertisement.
+     * Replays all recorded packets, including challenges and responses, in random order to a host whose clock matches
+     * none of them. The host challenges each one, and accepts none as an advertisement.
      */
     @Test
     void neverTakesReplayForLiveMaster() {
@@ -324,10 +327,10 @@ class HmacAuthenticationTest {
         }
         backup.challenge(2);
         assertThat(verify(master, signed(backup, OTHER, NOW), OTHER, NOW)).isNull();
-        assertThat(master.respond()).as("a new question during the flood").isTrue();
+        assertThat(master.respond()).as("a new challenge during the flood").isTrue();
         backup.challenge(-7L << 40);
         assertThat(verify(master, signed(backup, OTHER, NOW), OTHER, NOW)).isNull();
-        assertThat(master.respond()).as("the first question after a restart").isTrue();
+        assertThat(master.respond()).as("the first challenge after a restart").isTrue();
         assertThat(answers).isOne();
     }
 
@@ -359,7 +362,7 @@ class HmacAuthenticationTest {
         HmacAuthentication receiver = enforce(5);
         ByteBuffer forged = signed(enforce(5), NOW + 5);
         forged.put(forged.limit() - 1, (byte) ~forged.get(forged.limit() - 1));
-        mendChecksum(forged, SENDER);
+        fixChecksum(forged, SENDER);
 
         assertThat(verify(receiver, forged, SENDER, NOW)).isEqualTo(RejectReason.HMAC_BAD);
         assertThat(verify(receiver, signed(enforce(5), NOW), SENDER, NOW)).isNull();
@@ -398,11 +401,11 @@ class HmacAuthenticationTest {
         assertThat(verify(receiver, signed(sender, NOW + 3600), SENDER, NOW + 3600))
                 .isNull();
 
-        ByteBuffer mended = signed(sender, NOW);
+        ByteBuffer corrected = signed(sender, NOW);
 
-        assertThat(sequence(mended) >>> 32).isEqualTo(NOW);
-        assertThat(verify(receiver, mended, SENDER, NOW)).isNull();
-        assertThat(verify(receiver, mended, SENDER, NOW)).isEqualTo(RejectReason.HMAC_REPLAY);
+        assertThat(sequence(corrected) >>> 32).isEqualTo(NOW);
+        assertThat(verify(receiver, corrected, SENDER, NOW)).isNull();
+        assertThat(verify(receiver, corrected, SENDER, NOW)).isEqualTo(RejectReason.HMAC_REPLAY);
     }
 
     @Test
@@ -496,7 +499,8 @@ class HmacAuthenticationTest {
             int changes = random.nextInt(1, 4);
             for (int c = 0; c < changes; c++) {
                 int at = random.nextInt(image.length);
-                // Not the checksum, which is none of the signature's, and no change that takes another back.
+                // Skip the checksum, which is not signed. Invert the original byte, so that two changes cannot cancel
+                // out.
                 if (at != 6 && at != 7) {
                     image[at] = (byte) ~draftIpv6()[at];
                 }
@@ -504,7 +508,7 @@ class HmacAuthenticationTest {
             if (Arrays.equals(image, draftIpv6())) {
                 continue;
             }
-            assertThat(verify(receiver, mended(image), SENDER, NOW)).isNotNull();
+            assertThat(verify(receiver, withValidChecksum(image), SENDER, NOW)).isNotNull();
         }
     }
 
@@ -521,7 +525,7 @@ class HmacAuthenticationTest {
                     ? 0
                     : threads.getThreadAllocatedBytes(Thread.currentThread().threadId());
             sender.sign(packet, SENDER.high(), SENDER.low(), NOW, round + rounds);
-            mendChecksum(packet, SENDER);
+            fixChecksum(packet, SENDER);
             RejectReason refused = verify(receiver, packet, SENDER, NOW);
             if (round >= 0) {
                 allocated +=
@@ -530,7 +534,7 @@ class HmacAuthenticationTest {
             assertThat(refused).isNull();
         }
 
-        // Two digests of 32 bytes, an array each, for signing and the same for verifying.
+        // Signing and verifying each allocate two arrays for 32-byte digests.
         assertThat(allocated / rounds).as("bytes per packet sent and received").isLessThanOrEqualTo(2 * 2 * 48);
     }
 
@@ -544,7 +548,7 @@ class HmacAuthenticationTest {
                 new HmacSettings(keys, active, HmacMode.ENFORCE, 5), IpFamily.IPV6, VrrpVersion.V3, 51);
     }
 
-    /** One that fits what was read last. */
+    /** Returns an instance for the family, version and virtual router of the message that was read last. */
     private static HmacAuthentication of(HmacKey key, HmacMode mode, int window, AdvertisementReader read) {
         return new HmacAuthentication(
                 new HmacSettings(List.of(key), key.id(), mode, window),
@@ -573,7 +577,7 @@ class HmacAuthenticationTest {
     private static ByteBuffer signed(HmacAuthentication sender, IpAddress source, long seconds) {
         ByteBuffer packet = ByteBuffer.wrap(draftIpv6());
         sender.sign(packet, source.high(), source.low(), seconds, 0);
-        mendChecksum(packet, source);
+        fixChecksum(packet, source);
         return packet;
     }
 
@@ -581,14 +585,14 @@ class HmacAuthenticationTest {
         return packet.getLong(packet.limit() - HmacTrailer.LENGTH + HmacTrailer.SEQUENCE_OFFSET);
     }
 
-    private static ByteBuffer mended(byte[] packet) {
+    private static ByteBuffer withValidChecksum(byte[] packet) {
         ByteBuffer buffer = ByteBuffer.wrap(packet);
-        mendChecksum(buffer, SENDER);
+        fixChecksum(buffer, SENDER);
         return buffer;
     }
 
-    /** What the kernel does on sending: the checksum over all of it. */
-    private static void mendChecksum(ByteBuffer packet, IpAddress source) {
+    /** Computes the checksum over the whole packet, as the kernel does when it sends it. */
+    private static void fixChecksum(ByteBuffer packet, IpAddress source) {
         packet.putShort(AdvertisementWriter.CHECKSUM_OFFSET, (short) 0);
         long sum = InternetChecksum.sum(packet, 0, packet.limit())
                 + InternetChecksum.pseudoHeader(

@@ -72,7 +72,7 @@ class Ipv4HeaderTest {
         assertThat(datagram.slice()).isEqualTo(CAPTURE.message());
     }
 
-    static final List<Arguments> REFUSED = List.of(
+    static final List<Arguments> REJECTED = List.of(
             arguments(RejectReason.TRUNCATED, (UnaryOperator<byte[]>) p -> Arrays.copyOf(p, 0)),
             arguments(RejectReason.TRUNCATED, (UnaryOperator<byte[]>) p -> Arrays.copyOf(p, 19)),
             arguments(RejectReason.TRUNCATED, (UnaryOperator<byte[]>) p -> Arrays.copyOf(p, p.length - 1)),
@@ -86,7 +86,7 @@ class Ipv4HeaderTest {
             arguments(RejectReason.TTL, set(8, 0)));
 
     @ParameterizedTest
-    @FieldSource("REFUSED")
+    @FieldSource("REJECTED")
     void rejectsWithReason(RejectReason reason, UnaryOperator<byte[]> change) {
         ByteBuffer datagram = ByteBuffer.wrap(change.apply(CAPTURE.packet()));
         int limit = datagram.limit();

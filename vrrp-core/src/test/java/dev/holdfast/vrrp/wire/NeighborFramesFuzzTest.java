@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Whatever a neighbor puts on the link as ARP, and whatever we say there about an address. */
+/** Fuzzes the parsing of ARP frames and the writing of neighbor advertisements. */
 @Tag("fuzz")
 @Timeout(60)
 class NeighborFramesFuzzTest {
@@ -27,7 +27,7 @@ class NeighborFramesFuzzTest {
                 ArpFrame.gratuitousRequest(MAC, VIP),
                 ArpFrame.gratuitousReply(MAC, VIP),
                 ArpFrame.probe(MAC, VIP),
-                // As a driver pads it.
+                // Pad the frame, as a network driver does.
                 Arrays.copyOf(ArpFrame.request(MAC, IpAddress.parse("10.77.0.11"), VIP), 60));
     }
 

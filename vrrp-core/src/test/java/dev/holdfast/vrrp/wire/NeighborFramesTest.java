@@ -57,7 +57,7 @@ class NeighborFramesTest {
         byte[] frame = NeighborDiscovery.unsolicitedAdvertisement(MAC, IpAddress.parse("fd00::54"), true);
 
         assertThat(frame[58]).isEqualTo((byte) 0xA0);
-        // 0x4bf1 less the flag's 0x8000, as ones' complement.
+        // The checksum is 0x4bf1 minus the flag's 0x8000, in ones' complement.
         assertThat(hex(frame).substring(112, 116)).isEqualTo("cbf0");
     }
 
@@ -87,7 +87,7 @@ class NeighborFramesTest {
             assertThat(claim.macText()).isEqualTo("6a:99:28:b4:7c:b7");
         });
         assertThat(icmp.position()).isEqualTo(54);
-        // Behind an option that is longer, as that of RFC 3971.
+        // The link-layer address may follow a longer option, such as the nonce of RFC 3971.
         byte[] withOther = Arrays.copyOf(Arrays.copyOfRange(frame, 54, 78), 48);
         withOther[24] = 14;
         withOther[25] = 2;

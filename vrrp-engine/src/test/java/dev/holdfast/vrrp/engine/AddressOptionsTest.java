@@ -17,8 +17,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Addresses with options, as the kernel then shows them. Hosts 11 and 12 have an eth1 besides, each on a cable to host
- * 13.
+ * Tests address options against what the kernel reports. Hosts 11 and 12 each also have an eth1 that is connected
+ * directly to host 13.
  */
 @Timeout(120)
 class AddressOptionsTest extends TwoEngines {
@@ -75,7 +75,7 @@ class AddressOptionsTest extends TwoEngines {
         assertThat(net.on(11, "ip route show dev eth1"))
                 .contains("10.79.0.0/24")
                 .doesNotContain("10.78.0.0/24");
-        assertThat(first.troubles).isEmpty();
+        assertThat(first.errors).isEmpty();
         one.stop().join();
         assertThat(shown(11)).doesNotContain(VIP, "10.79.0.100");
     }
@@ -112,7 +112,7 @@ class AddressOptionsTest extends TwoEngines {
         await().until(() -> has(11));
         await().untilAsserted(() ->
                 assertThat(net.on(13, "ip neigh show " + VIP + " dev eth1")).contains("lladdr 02:00:0a:4e:00:0b"));
-        assertThat(first.troubles).singleElement().asString().startsWith(VIP + "/24 disappeared from eth1");
+        assertThat(first.errors).singleElement().asString().startsWith(VIP + "/24 disappeared from eth1");
     }
 
     @Test
@@ -120,12 +120,12 @@ class AddressOptionsTest extends TwoEngines {
         Engines.apply(one, List.of(spec().v3(TENTH).addresses(VIP + "/24").build()))
                 .join();
         awaitState(one, VrrpState.MASTER);
-        // On a machine that does not let it be renewed in time it may be gone for a moment, and MASTER entered again.
+        // If a busy machine delays the renewal, the address can disappear briefly and MASTER is entered again.
         await().until(() -> net.hasAddress(11, VIP));
         Map<VrrpState, Long> before = status(one).transitions();
         Engines.apply(one, List.of(spec().v3(TENTH).addresses().and(onEth1()).build()))
                 .join();
-        assertThat(first.troubles).isEmpty();
+        assertThat(first.errors).isEmpty();
         assertThat(status(one).transitions()).isEqualTo(before);
         assertThat(net.on(11, "ip -o -4 addr show dev eth0")).doesNotContain(VIP);
         await().until(() -> has(11));
@@ -168,7 +168,7 @@ class AddressOptionsTest extends TwoEngines {
         net.on(11, "ip link del eth1");
         Engines.apply(one, List.of(spec().v3(TENTH).and(untracked()).build())).join();
         awaitState(one, VrrpState.MASTER);
-        assertThat(first.troubles)
+        assertThat(first.errors)
                 .singleElement()
                 .asString()
                 .startsWith("eth1: 10.78.0.100/24 could not be added: ENODEV");

@@ -14,7 +14,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What a third host hears of the addresses. */
+/** Tests the announcements of the VIPs, as a third host receives them. */
 @Timeout(120)
 class AnnouncementsOnHostsTest extends TwoEngines {
     private static final Duration TENTH = Duration.ofMillis(100);
@@ -26,7 +26,7 @@ class AnnouncementsOnHostsTest extends TwoEngines {
         hosts.enableIpv6(11, 12, 13);
     }
 
-    /** Once, and nothing more. */
+    /** Returns settings for a single burst of announcements, without a second one. */
     private static AnnounceSpec once(int repeat, Duration refresh, Duration interval) {
         return new AnnounceSpec(
                 repeat, Duration.ZERO, Duration.ofMillis(50), 1, Duration.ZERO, refresh, 1, interval, interval);
@@ -59,8 +59,7 @@ class AnnouncementsOnHostsTest extends TwoEngines {
                                 .build()))
                 .join();
         awaitState(one, VrrpState.MASTER);
-        // What another MASTER announced on its side of a cut, which gave way at the first advertisement it heard after
-        // that.
+        // Simulate the entries left by another MASTER during a partition, which yielded as soon as the partition ended.
         net.on(13, "ip neigh replace " + VIP + " lladdr 02:00:0a:4d:00:77 dev eth0 nud stale");
         net.on(13, "ip -6 neigh replace fd00:77::200 lladdr 02:00:0a:4d:00:77 dev eth0 nud stale");
         await().until(() -> net.on(13, "ip neigh show " + VIP).contains("02:00:0a:4d:00:0b")
@@ -95,13 +94,13 @@ class AnnouncementsOnHostsTest extends TwoEngines {
             for (String vip : vips) {
                 assertThat(tap.about(vip)).as(vip).hasSize(2 * repeat);
             }
-            // Heard through a bridge and by a thread that shares two CPUs: a second here is not quite one there.
+            // Allow some slack, because the frames are timestamped by a thread that may be scheduled late.
             for (int i = 0; i + limit + limit / 5 < frames; i++) {
                 long nanos = tap.heard.get(i + limit + limit / 5).atNanos()
                         - tap.heard.get(i).atNanos();
                 assertThat(nanos).isGreaterThan(Duration.ofMillis(900).toNanos());
             }
-            // What nobody has heard yet goes before what is said again.
+            // First announcements take precedence over repetitions.
             long firsts = tap.heard.stream()
                     .limit(2L * instances + 60)
                     .map(Tap.Heard::address)
@@ -132,7 +131,7 @@ class AnnouncementsOnHostsTest extends TwoEngines {
                             .map(vip -> IpAddress.parse(vip).toString())
                             .toList());
             for (int i = 1; i < 3; i++) {
-                // From the start, because one frame may be late. The failover needs 300 ms itself.
+                // Measure from the start, because any one frame may be late. The failover itself takes 300 ms.
                 assertThat(tap.heard.get(i).atNanos() - start)
                         .isGreaterThan(Duration.ofMillis(300L + 300L * i).toNanos());
             }
@@ -144,7 +143,7 @@ class AnnouncementsOnHostsTest extends TwoEngines {
         List<String> vips =
                 IntStream.range(0, 40).mapToObj(i -> "10.77.0." + (100 + i)).toList();
         String[] addresses = vips.stream().map(vip -> vip + "/24").toArray(String[]::new);
-        // Eighty frames, of which ten a second may go.
+        // This queues 80 frames, with a limit of 10 per second.
         one.limitAnnouncements(10).join();
         try (Tap tap = new Tap(net, 13, IpFamily.IPV4, vips)) {
             Engines.apply(one, List.of(spec().v3(TENTH).addresses(addresses).build()))
@@ -161,9 +160,9 @@ class AnnouncementsOnHostsTest extends TwoEngines {
             awaitState(two, VrrpState.MASTER);
             awaitState(one, VrrpState.BACKUP);
             long lost = System.nanoTime();
-            // What was on its way to the third host's thread, which shares two CPUs with all others, apart.
+            // Ignore frames that were already in flight, or that the receiving thread read late.
             long late = lost + Duration.ofMillis(500).toNanos();
-            // The second burst of the new MASTER shows that there was time enough.
+            // Wait for the new MASTER's second burst, which proves that enough time has passed.
             await().until(() ->
                     tap.heard.getLast().atNanos() > late + Duration.ofSeconds(2).toNanos());
             assertThat(tap.heard)

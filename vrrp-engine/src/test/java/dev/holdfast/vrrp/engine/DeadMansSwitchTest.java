@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Addresses that a host loses by itself when nobody there renews them. */
+/** Tests that the kernel removes a VIP when the agent stops renewing its lifetime. */
 @Tag("e2e")
 @Timeout(120)
 class DeadMansSwitchTest {
@@ -28,10 +28,10 @@ class DeadMansSwitchTest {
     private static final Duration TENTH = Duration.ofMillis(100);
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private TestNet net;
-    private final RecordingListener told = new RecordingListener();
+    private final RecordingListener listener = new RecordingListener();
 
     @BeforeEach
     void startHosts() {
@@ -72,29 +72,29 @@ class DeadMansSwitchTest {
     @ParameterizedTest
     @CsvSource({"KILL", "STOP"})
     void addressExpiresWhenMasterIsKilledOrStopped(String signal) throws IOException {
-        Process master = EngineProcess.start(net, 11, folder.resolve("log"), 100, 200);
+        Process master = EngineProcess.start(net, 11, directory.resolve("log"), 100, 200);
         await().until(() -> net.hasAddress(11, VIP));
         TestNet.run("kill -" + signal + " " + master.pid());
-        // Without a lifetime it would stay for good.
+        // Without a lifetime, the address would stay forever.
         await().until(() -> !net.hasAddress(11, VIP));
     }
 
     @Test
     void liveMasterKeepsAddressBeyondLifetime() {
-        try (VrrpEngine engine = net.engine(11, told)) {
+        try (VrrpEngine engine = net.engine(11, listener)) {
             Engines.apply(engine, List.of(spec().v3(TENTH).build())).join();
             awaitMaster(engine);
             assertThat(shown()).contains("valid_lft 1sec preferred_lft 1sec").doesNotContain("deprecated");
             await().during(Duration.ofMillis(2_500))
                     .until(() -> net.hasAddress(11, VIP) && !shown().contains("deprecated"));
-            assertThat(told.troubles).isEmpty();
+            assertThat(listener.errors).isEmpty();
         }
         assertThat(net.hasAddress(11, VIP)).isFalse();
     }
 
     @Test
     void renewalNeverRestoresReleasedAddress() {
-        try (VrrpEngine engine = net.engine(11, told)) {
+        try (VrrpEngine engine = net.engine(11, listener)) {
             Engines.apply(engine, List.of(spec().v3(TENTH).build())).join();
             awaitMaster(engine);
             Engines.apply(engine, List.of()).join();
@@ -104,7 +104,7 @@ class DeadMansSwitchTest {
 
     @Test
     void reloadTogglesLifetime() {
-        try (VrrpEngine engine = net.engine(11, told)) {
+        try (VrrpEngine engine = net.engine(11, listener)) {
             Engines.apply(
                             engine,
                             List.of(spec().v3(TENTH).vipLifetime(Duration.ZERO).build()))
@@ -123,14 +123,14 @@ class DeadMansSwitchTest {
                             List.of(spec().v3(TENTH).vipLifetime(Duration.ZERO).build()))
                     .join();
             await().until(() -> shown().contains("valid_lft forever"));
-            assertThat(told.transitions).hasSize(2);
-            assertThat(told.troubles).isEmpty();
+            assertThat(listener.transitions).hasSize(2);
+            assertThat(listener.errors).isEmpty();
         }
     }
 
     @Test
     void ownersOwnAddressNeverExpires() {
-        try (VrrpEngine engine = net.engine(11, told)) {
+        try (VrrpEngine engine = net.engine(11, listener)) {
             Engines.apply(
                             engine,
                             List.of(spec().priority(255).addresses("10.77.0.11").build()))

@@ -37,7 +37,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Engines on hosts in network namespaces: what the kernel really does. */
+/** Tests engines against the real kernel, on hosts in network namespaces. */
 @Timeout(120)
 class EngineOnHostsTest extends TwoEngines {
     private static final String VIP = "10.77.0.100";
@@ -59,8 +59,8 @@ class EngineOnHostsTest extends TwoEngines {
         assertThat(status.heldAddresses()).containsExactly(VipAddress.parse("10.77.0.100/24"));
         assertThat(status.masterAddress()).hasToString("Optional[10.77.0.11]");
         await().untilAsserted(() -> assertThat(status(two).masterAddress()).hasToString("Optional[10.77.0.11]"));
-        assertThat(first.troubles).isEmpty();
-        assertThat(second.troubles).isEmpty();
+        assertThat(first.errors).isEmpty();
+        assertThat(second.errors).isEmpty();
     }
 
     @Test
@@ -101,7 +101,7 @@ class EngineOnHostsTest extends TwoEngines {
         electWithoutRenewals();
         net.on(11, "ip addr del 10.77.0.100/24 dev eth0");
         await().until(() -> net.hasAddress(11, VIP));
-        assertThat(first.troubles)
+        assertThat(first.errors)
                 .singleElement()
                 .asString()
                 .startsWith("10.77.0.100/24 disappeared from eth0")
@@ -121,7 +121,7 @@ class EngineOnHostsTest extends TwoEngines {
         net.on(11, "ip addr del 10.77.0.100/24 dev eth0");
         await().pollInterval(Duration.ofMillis(10)).until(() -> net.hasAddress(11, VIP));
         assertThat(System.nanoTime() - beforeTheLastAtOnce).isGreaterThan(AddressRepairLimit.PAUSE_NANOS);
-        assertThat(first.troubles).anySatisfy(trouble -> assertThat(trouble).contains("it keeps disappearing"));
+        assertThat(first.errors).anySatisfy(trouble -> assertThat(trouble).contains("it keeps disappearing"));
     }
 
     @ParameterizedTest
@@ -157,7 +157,7 @@ class EngineOnHostsTest extends TwoEngines {
                 .join();
         assertThat(net.hasAddress(11, VIP)).isTrue();
         assertThat(net.hasAddress(11, "10.77.0.102")).isTrue();
-        assertThat(first.troubles).noneMatch(trouble -> trouble.contains("disappeared") || trouble.contains("removed"));
+        assertThat(first.errors).noneMatch(trouble -> trouble.contains("disappeared") || trouble.contains("removed"));
     }
 
     @Test
@@ -201,7 +201,7 @@ class EngineOnHostsTest extends TwoEngines {
         return member("VI_2", 52).priority(priority).addresses("10.77.0.102/24");
     }
 
-    /** As keepalived has it: each has its own peers, and hears them alone. */
+    /** As in keepalived, each instance has its own peers, and only accepts advertisements from them. */
     @Test
     void sharesRouterIdBetweenInstancesWithDifferentPeers() {
         Engines.apply(
@@ -263,7 +263,7 @@ class EngineOnHostsTest extends TwoEngines {
         net.on(12, "ip addr add 10.77.0.100/24 dev eth0");
         Engines.apply(two, List.of(spec().build())).join();
         assertThat(net.hasAddress(12, VIP)).isFalse();
-        assertThat(second.troubles).singleElement().asString().contains("not MASTER");
+        assertThat(second.errors).singleElement().asString().contains("not MASTER");
     }
 
     @Test
@@ -288,13 +288,14 @@ class EngineOnHostsTest extends TwoEngines {
     void recognizesOwnersAddressFromEarlierRun() {
         InstanceSpec owner = spec().priority(255).build();
         Engines.apply(one, List.of(owner)).join();
-        // It finds the address there, as a run after a crash does, and must not take it for the host's own.
+        // As after a crash, the new engine finds the VIP already present, and must not mistake it for the host's own
+        // address.
         RecordingListener third = new RecordingListener();
         try (VrrpEngine later = net.engine(11, third)) {
             Engines.apply(later, List.of(owner)).join();
         }
         await().untilAsserted(() ->
-                assertThat(first.troubles).singleElement().asString().contains("disappeared"));
+                assertThat(first.errors).singleElement().asString().contains("disappeared"));
     }
 
     @Test
@@ -402,7 +403,7 @@ class EngineOnHostsTest extends TwoEngines {
         await().untilAsserted(() -> assertThat(second.rejected).contains(RejectReason.UNKNOWN_PEER));
     }
 
-    /** A DHCP client that loses its lease makes up an address. The peers would neither hear it nor send to it. */
+    /** A DHCP client that loses its lease assigns itself an address, which the peers neither accept nor send to. */
     @Test
     void sendsUnicastOnlyFromAddressKnownToPeers() {
         Engines.apply(one, List.of(spec().v3(TENTH).unicast("10.77.0.12").build()))
@@ -498,8 +499,8 @@ class EngineOnHostsTest extends TwoEngines {
     }
 
     /**
-     * The kernel drops what seems to come from this host itself; a socket of its own hears it once somebody claims the
-     * address.
+     * The kernel drops packets with a local source address, so a separate socket receives them once another host claims
+     * the VIP.
      */
     @Test
     void blocksFloodFromVirtualAddress() throws Exception {
@@ -508,7 +509,7 @@ class EngineOnHostsTest extends TwoEngines {
         assertThat(status(one).state()).isEqualTo(VrrpState.MASTER);
     }
 
-    /** On a busy machine the sender can be so slow that it is no flood, and then nothing must be dropped. */
+    /** Retries, because on a busy machine the sender can stay below the flood limit, and then nothing is dropped. */
     private void floodUntilMostIsDropped(VrrpEngine victim, String source) {
         await().atMost(Duration.ofMinutes(3)).untilAsserted(() -> {
             long before = countFloodPackets(victim);
@@ -517,7 +518,7 @@ class EngineOnHostsTest extends TwoEngines {
         });
     }
 
-    /** Host 13 claims the address and sends advertisements that have no version. */
+    /** Makes host 13 claim the address and send advertisements with an invalid version. */
     private void floodFrom(String address, int packets) throws Exception {
         net.inside(13, () -> {
             NetworkInterface link = NetworkInterface.getByName("eth0");
@@ -576,7 +577,7 @@ class EngineOnHostsTest extends TwoEngines {
         assertThat(net.hasAddress(11, "10.77.0.101")).isTrue();
         assertThat(net.hasAddress(11, "10.77.0.102")).isFalse();
         assertThat(first.transitions).hasSize(before + 1);
-        assertThat(first.troubles).isEmpty();
+        assertThat(first.errors).isEmpty();
     }
 
     @Test
@@ -590,7 +591,7 @@ class EngineOnHostsTest extends TwoEngines {
         assertThat(net.hasAddress(11, VIP)).isFalse();
     }
 
-    /** A renewal right after a deletion would put the address back before the engine sees that it is gone. */
+    /** Disables renewals, because one could restore a deleted address before the engine notices the deletion. */
     private void electWithoutRenewals() {
         Engines.apply(one, List.of(spec().v3(TENTH).vipLifetime(Duration.ZERO).build()))
                 .join();

@@ -8,34 +8,35 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 
-/** An engine in a process of its own, which a test can kill or stop. Prints its transitions. */
+/** Runs an engine in a separate process, which a test can kill or suspend. The process prints its transitions. */
 final class EngineProcess {
     private static final String VIRTUAL = "virtual";
     private static final String INFINITE_LIFETIME = "for-ever";
 
     private EngineProcess() {}
 
-    /** Starts one on a host: priority, and the advertisement interval in milliseconds. */
+    /** Starts an engine on a host, with the given priority and advertisement interval in milliseconds. */
     static Process start(TestNet net, int host, Path output, int priority, int intervalMillis) throws IOException {
         return start(net, host, output, priority, intervalMillis, "interface");
     }
 
-    /** Starts one that has the virtual MAC. */
+    /** Starts an engine that uses the virtual MAC. */
     static Process startWithVirtualMac(TestNet net, int host, Path output, int priority, int intervalMillis)
             throws IOException {
         return start(net, host, output, priority, intervalMillis, VIRTUAL);
     }
 
     /**
-     * Starts one of priority 255 whose address has no lifetime.
+     * Starts an engine with priority 255 whose VIP has an infinite lifetime.
      *
-     * @param kernel the release that it is to take the kernel for
+     * @param kernel the kernel release that the engine should assume
      */
-    static Process startOwnerForEver(TestNet net, int host, Path output, String kernel) throws IOException {
+    static Process startOwnerWithInfiniteLifetime(TestNet net, int host, Path output, String kernel)
+            throws IOException {
         return start(net, host, output, 255, 100, INFINITE_LIFETIME, kernel);
     }
 
-    /** Whether one that writes to that file has said that it is MASTER. */
+    /** Returns whether the process that writes this output has reported a transition to MASTER. */
     static boolean isMaster(Path output) throws IOException {
         return Files.readString(output).contains("to=MASTER");
     }
@@ -65,8 +66,8 @@ final class EngineProcess {
     }
 
     public static void main(String[] args) throws Exception {
-        RecordingListener told = new RecordingListener();
-        VrrpEngine engine = new VrrpEngine(told);
+        RecordingListener listener = new RecordingListener();
+        VrrpEngine engine = new VrrpEngine(listener);
         engine.realTime(true).join();
         SpecBuilder spec = spec().priority(Integer.parseInt(args[0])).v3(Duration.ofMillis(Integer.parseInt(args[1])));
         if (args[2].equals(VIRTUAL)) {
@@ -78,10 +79,10 @@ final class EngineProcess {
         Engines.apply(engine, List.of(spec.build())).join();
         int printed = 0;
         while (System.in.available() >= 0) {
-            for (; printed < told.transitions.size(); printed++) {
-                System.out.println(told.transitions.get(printed));
+            for (; printed < listener.transitions.size(); printed++) {
+                System.out.println(listener.transitions.get(printed));
             }
-            // Its parent reads the output now and then; nothing waits for this.
+            // Polling is good enough, because the parent process also polls the output.
             Thread.onSpinWait();
             java.util.concurrent.locks.LockSupport.parkNanos(20_000_000);
         }

@@ -80,7 +80,7 @@ class EngineUnderLoadTest {
                 .returns(0L, InstanceStatus::advertisementsReceived);
     }
 
-    /** The forger has no key, or sits behind a router. It uses the address of a host that was silent so far. */
+    /** The attacker either has no key or is behind a router, and spoofs a host that has not sent anything yet. */
     @ParameterizedTest
     @CsvSource({"true, 255", "false, 254"})
     void forgedFloodDoesNotBlockSpoofedHost(boolean signed, int ttl) {
@@ -98,7 +98,7 @@ class EngineUnderLoadTest {
         assertThat(TwoEngines.status(one).advertisementsReceived()).isGreaterThanOrEqualTo(sent - 1);
     }
 
-    /** From host 12: random bytes, and in every so many datagrams the id of the running virtual router. */
+    /** Sends random datagrams from host 12. One in {@code every} carries the ID of the running virtual router. */
     private void sendGarbage(int datagrams, int every, int ttl) {
         CompletableFuture<Void> done = new CompletableFuture<>();
         net.threads(12)

@@ -12,7 +12,7 @@ import java.util.concurrent.CompletableFuture;
 final class Engines {
     private Engines() {}
 
-    /** Returns instances without groups or a start-up delay. */
+    /** Returns a spec with these instances, without sync groups or a startup delay. */
     static EngineSpec specOf(List<InstanceSpec> instances) {
         return new EngineSpec(instances, List.of(), Duration.ZERO, Map.of());
     }

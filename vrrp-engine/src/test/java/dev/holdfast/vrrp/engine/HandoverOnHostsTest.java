@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Handovers between engines on hosts in network namespaces; the addresses as the kernel has them. */
+/** Tests handovers between engines in network namespaces, and checks the addresses that the kernel reports. */
 @Tag("e2e")
 @Timeout(120)
 class HandoverOnHostsTest {
@@ -94,9 +94,9 @@ class HandoverOnHostsTest {
                         VrrpState.BACKUP,
                         TransitionReason.HANDED_OVER,
                         "10.77.0.12 took over with priority 100"));
-        // Longer than it would take to preempt.
+        // Wait for longer than a preemption would take.
         await().during(Duration.ofSeconds(1)).until(() -> state(one) == VrrpState.BACKUP);
-        assertThat(first.troubles).isEmpty();
+        assertThat(first.errors).isEmpty();
         assertThat(first.conflicts).isEmpty();
         assertThat(second.conflicts).isEmpty();
     }
@@ -140,7 +140,7 @@ class HandoverOnHostsTest {
             assertThat(result.state()).isEqualTo(VrrpState.MASTER);
         });
         assertThat(first.transitions).hasSize(before);
-        assertThat(first.troubles).isEmpty();
+        assertThat(first.errors).isEmpty();
         long advertisements = one.status().join().getFirst().advertisementsSent();
         await().until(() -> one.status().join().getFirst().advertisementsSent() > advertisements);
     }
@@ -173,7 +173,7 @@ class HandoverOnHostsTest {
 
         CompletableFuture<Void> gone = one.leave(SOON);
         while (!gone.isDone()) {
-            // In this order: the second may only be looked at after the first is seen to have lost it.
+            // The order matters: only check the successor after the old MASTER is seen without the VIP.
             assertThat(net.hasAddress(11, VIP) || net.hasAddress(12, VIP)).isTrue();
         }
 
@@ -214,7 +214,7 @@ class HandoverOnHostsTest {
 
     @Test
     void leavesWithinTimeLimit() {
-        // An owner, who is MASTER at once; with such an interval it would wait for a successor for half a minute.
+        // An owner becomes MASTER immediately. With this interval, it would wait 30 s for a successor.
         Engines.apply(
                         one,
                         List.of(spec().priority(255).v3(Duration.ofSeconds(30)).build()))
@@ -247,7 +247,7 @@ class HandoverOnHostsTest {
         elect(spec().priority(200).ipv6(TENTH), spec().priority(100).ipv6(TENTH));
 
         assertThat(handOver(one).outcome()).isEqualTo(Outcome.HANDED_OVER);
-        // The successor's neighbor advertisement was heard: not after the time that is waited for it in vain.
+        // The VIP was released because of the successor's neighbor advertisement, and not because of the timeout.
         assertThat(first.enteredAt.get(VrrpState.BACKUP) - second.enteredAt.get(VrrpState.MASTER))
                 .isLessThan(VirtualRouter.ANNOUNCEMENT_TIMEOUT_NANOS);
         assertThat(net.hasIpv6Address(11, "fd00:77::100")).isFalse();

@@ -20,7 +20,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Virtual routers over IPv6, alone and beside those over IPv4. */
+/** Tests virtual routers over IPv6, both alone and alongside IPv4 ones. */
 @Timeout(120)
 class Ipv6OnHostsTest extends TwoEngines {
     private static final String VIP = "fd00:77::100";
@@ -50,8 +50,8 @@ class Ipv6OnHostsTest extends TwoEngines {
                 .returns(VrrpState.BACKUP, InstanceStatus::state)
                 .returns(java.util.Optional.of(FIRST), InstanceStatus::masterAddress);
         assertThat(status(two).rejected()).isEmpty();
-        assertThat(first.troubles).isEmpty();
-        assertThat(second.troubles).isEmpty();
+        assertThat(first.errors).isEmpty();
+        assertThat(second.errors).isEmpty();
     }
 
     @Test
@@ -150,7 +150,7 @@ class Ipv6OnHostsTest extends TwoEngines {
                 .returns(0L, InstanceStatus::advertisementsReceived);
     }
 
-    /** From host 12 to host 11. */
+    /** Sends a message from host 12 to host 11. */
     private void send(byte[] message, int hopLimit) {
         CompletableFuture<Long> sent = new CompletableFuture<>();
         net.threads(12)

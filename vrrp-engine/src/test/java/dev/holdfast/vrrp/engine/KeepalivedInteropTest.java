@@ -24,27 +24,27 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** The engine beside a real keepalived, in both roles. Ours is host 11, keepalived's host 12. */
+/** Tests the engine on host 11 against a real keepalived on host 12, with each of them as MASTER. */
 @Tag("e2e")
 @Timeout(120)
 class KeepalivedInteropTest {
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private TestNet net;
-    private final RecordingListener told = new RecordingListener();
+    private final RecordingListener listener = new RecordingListener();
     private VrrpEngine engine;
 
     /**
-     * One way to speak VRRP, as both sides are told.
+     * A protocol variant, with the equivalent configuration for both sides.
      *
-     * @param name for the test's name
-     * @param ours changes our spec
-     * @param keepalived goes into keepalived's vrrp_instance
+     * @param name the display name of the test case
+     * @param ours applies the variant to the engine's spec
+     * @param keepalived the lines for keepalived's vrrp_instance block
      * @param intervalMillis the advertisement interval
      */
-    record Dialect(String name, UnaryOperator<SpecBuilder> ours, String keepalived, int intervalMillis) {
+    record Variant(String name, UnaryOperator<SpecBuilder> ours, String keepalived, int intervalMillis) {
         @Override
         public String toString() {
             return name;
@@ -58,26 +58,26 @@ class KeepalivedInteropTest {
             return isIpv6() ? "fd00:77::100/64" : "10.77.0.100/24";
         }
 
-        /** Host 12's, as the kernel makes link-local ones from a MAC. */
+        /** Returns the address of host 12. For IPv6, that is the link-local address derived from its MAC. */
         IpAddress keepalivedAddress() {
             return IpAddress.parse(isIpv6() ? "fe80::aff:fe4d:c" : "10.77.0.12");
         }
 
-        /** More than Master_Down_Interval, which is three intervals and less than a whole one as skew. */
+        /** Returns an upper bound for Master_Down_Interval, which is three intervals plus a skew of less than one. */
         Duration masterDown() {
             return Duration.ofMillis(4L * intervalMillis + 250);
         }
     }
 
-    static Stream<Dialect> dialects() {
+    static Stream<Variant> variants() {
         return Stream.of(
-                new Dialect(
+                new Variant(
                         "version 2 with PASS",
                         s -> s.pass("PostgresReplication"),
                         "version 2\nadvert_int 1\nauthentication {\nauth_type PASS\nauth_pass PostgresReplication\n}",
                         1000),
-                new Dialect("version 3, 100 ms", s -> s.v3(Duration.ofMillis(100)), "version 3\nadvert_int 0.1", 100),
-                new Dialect(
+                new Variant("version 3, 100 ms", s -> s.v3(Duration.ofMillis(100)), "version 3\nadvert_int 0.1", 100),
+                new Variant(
                         "version 3 over IPv6",
                         s -> s.ipv6(Duration.ofMillis(100)),
                         "version 3\nnative_ipv6\nadvert_int 0.1",
@@ -90,7 +90,7 @@ class KeepalivedInteropTest {
 
         net = new TestNet(11, 12);
         net.enableIpv6(11, 12);
-        engine = net.engine(11, told);
+        engine = net.engine(11, listener);
     }
 
     @AfterEach
@@ -101,12 +101,12 @@ class KeepalivedInteropTest {
         }
     }
 
-    private Process startKeepalived(Dialect dialect, int priority) throws IOException {
-        return startKeepalived(dialect, priority, dialect.vip());
+    private Process startKeepalived(Variant variant, int priority) throws IOException {
+        return startKeepalived(variant, priority, variant.vip());
     }
 
-    private Process startKeepalived(Dialect dialect, int priority, String vip) throws IOException {
-        Path file = folder.resolve("keepalived.conf");
+    private Process startKeepalived(Variant variant, int priority, String vip) throws IOException {
+        Path file = directory.resolve("keepalived.conf");
         Files.writeString(file, """
                 global_defs {
                   enable_script_security
@@ -121,10 +121,10 @@ class KeepalivedInteropTest {
                     %s
                   }
                 }
-                """.formatted(priority, dialect.keepalived(), vip));
+                """.formatted(priority, variant.keepalived(), vip));
         return net.start(
                 12,
-                folder.resolve("keepalived.log"),
+                directory.resolve("keepalived.log"),
                 "keepalived",
                 "-n",
                 "-l",
@@ -133,20 +133,20 @@ class KeepalivedInteropTest {
                 "-f",
                 file.toString(),
                 "-p",
-                folder.resolve("main.pid").toString(),
+                directory.resolve("main.pid").toString(),
                 "-r",
-                folder.resolve("vrrp.pid").toString());
+                directory.resolve("vrrp.pid").toString());
     }
 
-    private boolean holds(Dialect dialect, int host) {
-        String address = dialect.vip().substring(0, dialect.vip().indexOf('/'));
-        return dialect.isIpv6() ? net.hasIpv6Address(host, address) : net.hasAddress(host, address);
+    private boolean holds(Variant variant, int host) {
+        String address = variant.vip().substring(0, variant.vip().indexOf('/'));
+        return variant.isIpv6() ? net.hasIpv6Address(host, address) : net.hasAddress(host, address);
     }
 
-    private void startOurs(Dialect dialect, int priority) {
+    private void startOurs(Variant variant, int priority) {
         Engines.apply(
                         engine,
-                        List.of(dialect.ours().apply(spec().priority(priority)).build()))
+                        List.of(variant.ours().apply(spec().priority(priority)).build()))
                 .join();
     }
 
@@ -159,40 +159,40 @@ class KeepalivedInteropTest {
     }
 
     private String log() throws IOException {
-        return Files.readString(folder.resolve("keepalived.log"));
+        return Files.readString(directory.resolve("keepalived.log"));
     }
 
     @ParameterizedTest
-    @MethodSource("dialects")
-    void takesOverFromSilentKeepalivedAndGivesBack(Dialect dialect) throws IOException {
-        Process first = startKeepalived(dialect, 150);
-        await().until(() -> holds(dialect, 12));
-        startOurs(dialect, 100);
+    @MethodSource("variants")
+    void takesOverFromSilentKeepalivedAndGivesBack(Variant variant) throws IOException {
+        Process first = startKeepalived(variant, 150);
+        await().until(() -> holds(variant, 12));
+        startOurs(variant, 100);
         await().until(() -> ours().advertisementsReceived() > 0);
-        assertThat(ours().masterAddress()).hasToString("Optional[" + dialect.keepalivedAddress() + "]");
+        assertThat(ours().masterAddress()).hasToString("Optional[" + variant.keepalivedAddress() + "]");
         assertThat(ours().masterPriority()).isEqualTo(150);
 
         net.cut(12, true);
         awaitOurs(VrrpState.MASTER);
-        assertThat(told.transitions.getLast().reason()).isEqualTo(TransitionReason.MASTER_DOWN);
-        assertThat(holds(dialect, 11)).isTrue();
+        assertThat(listener.transitions.getLast().reason()).isEqualTo(TransitionReason.MASTER_DOWN);
+        assertThat(holds(variant, 11)).isTrue();
 
         net.cut(12, false);
         awaitOurs(VrrpState.BACKUP);
-        assertThat(holds(dialect, 11)).isFalse();
-        assertThat(holds(dialect, 12)).isTrue();
+        assertThat(holds(variant, 11)).isFalse();
+        assertThat(holds(variant, 12)).isTrue();
         assertThat(ours().rejected()).isEmpty();
-        assertThat(told.troubles).isEmpty();
+        assertThat(listener.errors).isEmpty();
         first.destroy();
         awaitOurs(VrrpState.MASTER);
-        assertThat(told.transitions.getLast().reason()).isEqualTo(TransitionReason.MASTER_RESIGNED);
+        assertThat(listener.transitions.getLast().reason()).isEqualTo(TransitionReason.MASTER_RESIGNED);
     }
 
-    /** It speaks from the address that we hold meanwhile. */
+    /** As the owner, keepalived sends from the very address that the engine currently has as its VIP. */
     @Test
     void returnsAddressToKeepalivedOwner() throws IOException {
         String own = "10.77.0.12/24";
-        startKeepalived(new Dialect("", s -> s, "version 3\nadvert_int 0.1\nmcast_src_ip 10.77.0.12", 100), 255, own);
+        startKeepalived(new Variant("", s -> s, "version 3\nadvert_int 0.1\nmcast_src_ip 10.77.0.12", 100), 255, own);
         Engines.apply(
                         engine,
                         List.of(spec().v3(Duration.ofMillis(100)).addresses(own).build()))
@@ -207,24 +207,26 @@ class KeepalivedInteropTest {
     }
 
     @ParameterizedTest
-    @MethodSource("dialects")
-    void keepalivedFollowsAndTakesOverOnLeave(Dialect dialect) throws IOException {
-        startOurs(dialect, 150);
+    @MethodSource("variants")
+    void keepalivedFollowsAndTakesOverOnLeave(Variant variant) throws IOException {
+        startOurs(variant, 150);
         awaitOurs(VrrpState.MASTER);
-        startKeepalived(dialect, 100);
+        startKeepalived(variant, 100);
         await().until(() -> log().contains("Entering BACKUP STATE"));
-        // A keepalived that rejected our advertisements would have taken the role by then.
-        await().pollDelay(dialect.masterDown()).until(() -> true);
-        assertThat(holds(dialect, 12)).isFalse();
+        // If keepalived rejected our advertisements, it would become MASTER within this time.
+        await().pollDelay(variant.masterDown()).until(() -> true);
+        assertThat(holds(variant, 12)).isFalse();
         assertThat(log()).doesNotContain("MASTER STATE");
 
         Engines.apply(engine, List.of()).join();
-        assertThat(holds(dialect, 11)).isFalse();
-        await().until(() -> holds(dialect, 12));
-        assertThat(log()).as("it need not wait for more than the skew").contains("received priority 0 advertisement");
+        assertThat(holds(variant, 11)).isFalse();
+        await().until(() -> holds(variant, 12));
+        assertThat(log())
+                .as("keepalived only has to wait for the skew time")
+                .contains("received priority 0 advertisement");
 
-        startOurs(dialect, 150);
+        startOurs(variant, 150);
         awaitOurs(VrrpState.MASTER);
-        await().until(() -> !holds(dialect, 12));
+        await().until(() -> !holds(variant, 12));
     }
 }

@@ -22,16 +22,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A sync group here, on host 11, and the same one in a real keepalived, on host 12. */
+/** Tests a sync group on host 11 against the same group in a real keepalived on host 12. */
 @Tag("e2e")
 @Timeout(120)
 class KeepalivedSyncGroupTest {
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private TestNet net;
-    private final RecordingListener told = new RecordingListener();
+    private final RecordingListener listener = new RecordingListener();
     private VrrpEngine engine;
 
     @BeforeEach
@@ -40,7 +40,7 @@ class KeepalivedSyncGroupTest {
 
         net = new TestNet(11, 12);
         net.addSecondLink(11, 12);
-        engine = net.engine(11, told);
+        engine = net.engine(11, listener);
     }
 
     @AfterEach
@@ -52,7 +52,7 @@ class KeepalivedSyncGroupTest {
     }
 
     private void startKeepalived(int priority) throws IOException {
-        Path file = Files.writeString(folder.resolve("keepalived.conf"), """
+        Path file = Files.writeString(directory.resolve("keepalived.conf"), """
                 vrrp_sync_group G1 {
                   group {
                     outer
@@ -78,7 +78,7 @@ class KeepalivedSyncGroupTest {
                 """.formatted(priority));
         net.start(
                 12,
-                folder.resolve("keepalived.log"),
+                directory.resolve("keepalived.log"),
                 "keepalived",
                 "-n",
                 "-l",
@@ -86,9 +86,9 @@ class KeepalivedSyncGroupTest {
                 "-f",
                 file.toString(),
                 "-p",
-                folder.resolve("main.pid").toString(),
+                directory.resolve("main.pid").toString(),
                 "-r",
-                folder.resolve("vrrp.pid").toString());
+                directory.resolve("vrrp.pid").toString());
     }
 
     private void startOurs(int priority) {
@@ -119,14 +119,15 @@ class KeepalivedSyncGroupTest {
         startOurs(150);
         awaitOwner(11);
         startKeepalived(100);
-        await().until(() -> Files.readString(folder.resolve("keepalived.log")).contains("Entering BACKUP STATE"));
+        await().until(() ->
+                Files.readString(directory.resolve("keepalived.log")).contains("Entering BACKUP STATE"));
 
         net.secondCarrier(11, false);
         awaitOwner(12);
         assertThat(engine.engineStatus().join().groups().getFirst().state()).isEqualTo(VrrpState.FAULT);
         net.secondCarrier(11, true);
         awaitOwner(11);
-        assertThat(told.groups).containsExactly("G1 BACKUP", "G1 MASTER", "G1 FAULT", "G1 BACKUP", "G1 MASTER");
+        assertThat(listener.groups).containsExactly("G1 BACKUP", "G1 MASTER", "G1 FAULT", "G1 BACKUP", "G1 MASTER");
     }
 
     @Test
@@ -139,6 +140,6 @@ class KeepalivedSyncGroupTest {
         awaitOwner(11);
         net.secondCarrier(12, true);
         awaitOwner(12);
-        assertThat(told.groups).containsExactly("G1 BACKUP", "G1 MASTER", "G1 BACKUP");
+        assertThat(listener.groups).containsExactly("G1 BACKUP", "G1 MASTER", "G1 BACKUP");
     }
 }

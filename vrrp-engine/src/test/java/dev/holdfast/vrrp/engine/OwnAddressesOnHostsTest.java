@@ -23,14 +23,14 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What a host has by itself, beside the VIPs: it is never harmed, and an owner gets its own back. */
+/** Tests that the engine never harms a host's own addresses, and that an address owner regains its address. */
 @Timeout(120)
 class OwnAddressesOnHostsTest extends TwoEngines {
     private static final String OWN = "10.77.0.11";
     private static final String VIP = "10.77.0.100";
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private String shown(String address) {
         return net.on(11, "ip -o -4 addr show dev eth0 to " + address);
@@ -40,7 +40,7 @@ class OwnAddressesOnHostsTest extends TwoEngines {
         return spec().priority(priority).v3(TENTH).addresses(OWN + "/24");
     }
 
-    // ---- Whose an address is
+    // ---- Address ownership
 
     @Test
     void keepsLeaseOfOwnersDhcpAddress() {
@@ -52,25 +52,25 @@ class OwnAddressesOnHostsTest extends TwoEngines {
         assertThat(shown(OWN)).containsPattern("valid_lft (600|5\\d\\d)sec");
     }
 
-    /** Before Linux 5.18 the kernel does not say who added an address. */
+    /** Before Linux 5.18, the kernel does not record who added an address. */
     @ParameterizedTest
     @ValueSource(strings = {"5.10.0-33-amd64", "6.1.0-40-amd64"})
     void removesOwnersFloatingAddressEvenAfterCrash(String kernel) throws IOException {
-        Process killed = EngineProcess.startOwnerForEver(net, 11, folder.resolve("first"), kernel);
+        Process killed = EngineProcess.startOwnerWithInfiniteLifetime(net, 11, directory.resolve("first"), kernel);
         await().until(() -> net.hasAddress(11, VIP));
         killed.destroyForcibly();
         await().until(() -> !killed.isAlive());
         assertThat(shown(VIP)).contains("valid_lft forever");
 
-        Process stopped = EngineProcess.startOwnerForEver(net, 11, folder.resolve("second"), kernel);
-        await().until(() -> EngineProcess.isMaster(folder.resolve("second")));
+        Process stopped = EngineProcess.startOwnerWithInfiniteLifetime(net, 11, directory.resolve("second"), kernel);
+        await().until(() -> EngineProcess.isMaster(directory.resolve("second")));
         stopped.destroy();
         await().until(() -> !stopped.isAlive());
         assertThat(net.hasAddress(11, VIP)).isFalse();
         assertThat(net.hasAddress(11, OWN)).isTrue();
     }
 
-    // ---- An owner that returns
+    // ---- Return of an address owner
 
     @ParameterizedTest
     @ValueSource(ints = {0, 1})
@@ -91,7 +91,7 @@ class OwnAddressesOnHostsTest extends TwoEngines {
         Engines.apply(one, List.of(ofFirstHost(255).build())).join();
         awaitState(two, VrrpState.BACKUP);
         assertThat(status(one).state()).isEqualTo(VrrpState.MASTER);
-        // Also while the other one waits for a successor; a busy machine may let it wait in vain.
+        // The owner also regains it during a handover. Retry, because the handover can time out on a busy machine.
         await().until(() -> {
             Engines.apply(one, List.of()).join();
             awaitState(two, VrrpState.MASTER);
@@ -118,7 +118,9 @@ class OwnAddressesOnHostsTest extends TwoEngines {
         awaitState(two, VrrpState.BACKUP);
     }
 
-    /** It boots while the backup has its address: the kernel finds the duplicate, and would never use it again. */
+    /**
+     * If the owner boots while the other host has its address, the kernel marks it as a duplicate and never uses it.
+     */
     @Test
     void ownerRecoversAddressThatFailedDuplicateDetection() {
         net.enableIpv6(11, 12);
@@ -147,7 +149,7 @@ class OwnAddressesOnHostsTest extends TwoEngines {
         assertThat(net.hasIpv6Address(11, "fd00:77::50")).isTrue();
     }
 
-    /** Its DHCP client may have given it back, and another host may have it by now. */
+    /** The owner's DHCP client may have released the address, and another host may have it by now. */
     @Test
     void ownerDoesNotRestoreRemovedOwnAddress() {
         net.on(11, "ip addr add 10.77.0.111/24 dev eth0");
@@ -178,7 +180,8 @@ class OwnAddressesOnHostsTest extends TwoEngines {
 
     @Test
     void removesLeftoverAddressThatIsNoLongerConfigured() throws IOException {
-        Process killed = EngineProcess.startOwnerForEver(net, 11, folder.resolve("first"), "6.1.0-40-amd64");
+        Process killed =
+                EngineProcess.startOwnerWithInfiniteLifetime(net, 11, directory.resolve("first"), "6.1.0-40-amd64");
         await().until(() -> net.hasAddress(11, VIP));
         killed.destroyForcibly();
         await().until(() -> !killed.isAlive());
@@ -189,7 +192,7 @@ class OwnAddressesOnHostsTest extends TwoEngines {
         assertThat(net.hasAddress(11, OWN)).isTrue();
     }
 
-    // ---- The host's own address as a secondary one
+    // ---- The host's own address as a secondary address
 
     @Test
     void keepsOwnAddressWhenRemovingPrimaryLeftover() {
@@ -202,9 +205,9 @@ class OwnAddressesOnHostsTest extends TwoEngines {
     @Test
     void keepsOwnAddressWhenPrimaryLeftoverExpires() throws IOException {
         net.on(11, "ip addr add 10.79.0.11/24 dev eth0");
-        Process master = EngineProcess.start(net, 11, folder.resolve("log"), 100, 100);
+        Process master = EngineProcess.start(net, 11, directory.resolve("log"), 100, 100);
         await().until(() -> net.hasAddress(11, VIP));
-        // The host's own is taken away and put back, as network services do.
+        // Remove the host's own address and add it again, as network managers do.
         net.on(11, "ip addr del 10.77.0.11/24 dev eth0");
         await().until(() -> net.hasAddress(11, VIP));
         net.on(11, "ip addr add 10.77.0.11/24 dev eth0");
@@ -221,7 +224,7 @@ class OwnAddressesOnHostsTest extends TwoEngines {
         assertThat(shown(OWN)).contains("secondary");
     }
 
-    // ---- What changes while MASTER
+    // ---- Changes while MASTER
 
     @Test
     void reportsLossOfMastersOwnAddress() {
@@ -232,7 +235,7 @@ class OwnAddressesOnHostsTest extends TwoEngines {
         net.on(11, "ip addr del 10.77.0.11/24 dev eth0");
         awaitState(two, VrrpState.MASTER);
         assertThat(second.transitions.getLast().reason()).isEqualTo(TransitionReason.MASTER_RESIGNED);
-        assertThat(first.troubles).isEmpty();
+        assertThat(first.errors).isEmpty();
     }
 
     @Test
@@ -247,7 +250,7 @@ class OwnAddressesOnHostsTest extends TwoEngines {
         await().until(() -> net.on(13, "ip neigh show " + VIP).contains("02:00:0a:4d:00:99"));
     }
 
-    /** A cable between two hosts loses its carrier when one of them dies. */
+    /** A direct cable between two hosts loses its carrier when one of them fails. */
     @Test
     void toleratesCarrierLossOnAdvertisementOnlyLink() {
         net.addSecondLink(11, 12);
@@ -265,10 +268,10 @@ class OwnAddressesOnHostsTest extends TwoEngines {
         net.secondCarrier(11, false);
         awaitState(one, VrrpState.MASTER);
         assertThat(net.hasAddress(11, VIP)).isTrue();
-        assertThat(first.troubles).isEmpty();
+        assertThat(first.errors).isEmpty();
     }
 
-    // ---- Others with the same virtual router ID
+    // ---- Other routers with the same virtual router ID
 
     @Test
     void ignoresForeignRouterWithSameId() {

@@ -12,12 +12,12 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/** Remembers what the engine told. */
+/** Records the events that an engine reports. */
 public final class RecordingListener implements EngineListener {
     record Transition(String instance, VrrpState from, VrrpState to, TransitionReason reason, String detail) {}
 
     final List<Transition> transitions = new CopyOnWriteArrayList<>();
-    /** When each state was last entered, by {@link System#nanoTime}; from the event loop itself. */
+    /** When each state was last entered, according to {@link System#nanoTime} on the event loop. */
     final Map<VrrpState, Long> enteredAt = new ConcurrentHashMap<>();
 
     final List<String> rivalsGone = new CopyOnWriteArrayList<>();
@@ -25,7 +25,7 @@ public final class RecordingListener implements EngineListener {
     final List<RejectReason> rejected = new CopyOnWriteArrayList<>();
     final List<String> conflicts = new CopyOnWriteArrayList<>();
     public final List<String> links = new CopyOnWriteArrayList<>();
-    public final List<String> troubles = new CopyOnWriteArrayList<>();
+    public final List<String> errors = new CopyOnWriteArrayList<>();
 
     @Override
     public void stateChanged(
@@ -66,6 +66,6 @@ public final class RecordingListener implements EngineListener {
 
     @Override
     public void error(String instance, String message) {
-        troubles.add(message);
+        errors.add(message);
     }
 }

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What the kernel tells of addresses and links, and what is made of it. */
+/** Tests which of the kernel's address and link events are delivered, and how they are decoded. */
 @Tag("e2e")
 @Timeout(60)
 class RouteEventsTest {
@@ -65,36 +65,36 @@ class RouteEventsTest {
                 AddressRequest vip = AddressRequest.of(new HostAddress(eth0, VIP, 24, 0, 0, HostAddress.HOLDFAST), 60);
 
                 assertThat(requests.addAddress(vip)).isZero();
-                assertThat(heardOfAddresses(events)).as("added").hasSize(1);
+                assertThat(addressEvents(events)).as("added").hasSize(1);
                 assertThat(renewals.renewAddress(vip)).isZero();
-                assertThat(heardOfAddresses(events)).as("renewed").isEmpty();
+                assertThat(addressEvents(events)).as("renewed").isEmpty();
                 assertThat(requests.renewAddress(vip)).isZero();
-                assertThat(heardOfAddresses(events))
+                assertThat(addressEvents(events))
                         .as("changed by another socket")
                         .hasSize(1);
                 net.on(11, "ip addr change 10.77.0.100/24 dev eth0 valid_lft 50 preferred_lft 50");
-                assertThat(heardOfAddresses(events))
+                assertThat(addressEvents(events))
                         .as("changed by another process")
                         .hasSize(1);
                 net.on(11, "ip addr del 10.77.0.100/24 dev eth0");
-                assertThat(heardOfAddresses(events)).as("removed").hasSize(1);
+                assertThat(addressEvents(events)).as("removed").hasSize(1);
                 net.on(11, "ip link set eth0 mtu 1400");
-                assertThat(heard(events)).as("a link changed").isNotEmpty();
+                assertThat(heard(events)).as("link changed").isNotEmpty();
                 net.on(11, "ip link add br0 type bridge");
                 net.on(11, "ip link set eth0 master br0");
                 net.on(11, "ip link set eth0 nomaster");
                 assertThat(heard(events))
-                        .as("a link that has left a bridge is still there")
+                        .as("link removed from a bridge, but not deleted")
                         .isNotEmpty()
                         .doesNotContain(new NetlinkMessage.LinkGone(eth0));
                 net.on(11, "ip link del eth0");
-                assertThat(heard(events)).as("a link that is gone").contains(new NetlinkMessage.LinkGone(eth0));
+                assertThat(heard(events)).as("link deleted").contains(new NetlinkMessage.LinkGone(eth0));
             }
         }
     }
 
-    /** What has been told of the address; a link that has just come up is told of at any time. */
-    private static List<NetlinkMessage> heardOfAddresses(NetlinkEvents events) {
+    /** Returns only the address events, because a link that has just come up can produce link events at any time. */
+    private static List<NetlinkMessage> addressEvents(NetlinkEvents events) {
         return heard(events).stream()
                 .filter(message ->
                         message instanceof NetlinkMessage.NewAddress || message instanceof NetlinkMessage.AddressGone)

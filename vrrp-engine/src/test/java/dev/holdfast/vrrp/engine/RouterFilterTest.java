@@ -20,7 +20,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** In a flood the kernel drops what is for virtual routers of others or comes from some senders, and nothing else. */
+/**
+ * Tests that the socket filter for floods drops packets for other virtual routers and from blocked senders, and nothing
+ * else.
+ */
 @Tag("e2e")
 class RouterFilterTest {
     private static final int LOOPBACK = 1;
@@ -29,7 +32,7 @@ class RouterFilterTest {
     private static final Map<IpFamily, IpAddress> HOME =
             Map.of(IpFamily.IPV4, IpAddress.parse("127.0.0.1"), IpFamily.IPV6, IpAddress.parse("::1"));
 
-    /** Each differs in one place. */
+    /** Addresses that each differ from the loopback address in only one place. */
     private static final Map<IpFamily, List<IpAddress>> OTHERS = Map.of(
             IpFamily.IPV4,
             List.of(IpAddress.parse("127.0.0.2"), IpAddress.parse("128.0.0.1")),

@@ -14,7 +14,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Carriers that come and go, and short splits. */
+/** Tests brief carrier losses and short network partitions. */
 @Timeout(120)
 class ShortOutagesTest extends TwoEngines {
     private void startWithDelays(SpecBuilder spec) {
@@ -73,7 +73,9 @@ class ShortOutagesTest extends TwoEngines {
         awaitState(two, VrrpState.MASTER);
         net.cut(12, false);
         awaitState(two, VrrpState.BACKUP);
-        assertThat(first.rivalsGone).as("the loser's hook may still run").isEmpty();
+        assertThat(first.rivalsGone)
+                .as("not reported yet, because the other host's hook may still be running")
+                .isEmpty();
         await().untilAsserted(() -> assertThat(first.rivalsGone).containsExactly("VI_1"));
         assertThat(second.rivalsGone).isEmpty();
     }

@@ -20,7 +20,8 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * A spec whose values tests change one by one: VRID 51, priority 100, version 2, one second, 10.77.0.100/24 on eth0.
+ * Builds an instance spec for tests. The defaults are VRID 51, priority 100, version 2, an interval of one second, and
+ * 10.77.0.100/24 on eth0.
  */
 public final class SpecBuilder {
     Optional<HmacSettings> hmac = Optional.empty();
@@ -75,7 +76,7 @@ public final class SpecBuilder {
         return this;
     }
 
-    /** Over IPv6, with fd00:77::100/64. */
+    /** Switches to IPv6, with the VIP fd00:77::100/64. */
     SpecBuilder ipv6(Duration interval) {
         family = IpFamily.IPV6;
         return v3(interval).addresses("fd00:77::100/64");
@@ -86,7 +87,7 @@ public final class SpecBuilder {
         return this;
     }
 
-    /** More addresses, with their options. */
+    /** Adds VIPs, which may have options. */
     SpecBuilder and(VipAddress... more) {
         addresses = Stream.concat(addresses.stream(), Stream.of(more)).toList();
         return this;
@@ -117,13 +118,13 @@ public final class SpecBuilder {
         return this;
     }
 
-    /** Not the automatic lifetime; zero for none. */
+    /** Overrides the automatic VIP lifetime. Zero means that the VIPs never expire. */
     public SpecBuilder vipLifetime(Duration value) {
         vipLifetime = Optional.of(value);
         return this;
     }
 
-    /** With the virtual MAC of its family and VRID. */
+    /** Uses the virtual MAC for the instance's address family and VRID. */
     SpecBuilder virtualMac(VirtualMac.Transmit transmit) {
         virtualMac = Optional.of(transmit);
         return this;
@@ -139,8 +140,8 @@ public final class SpecBuilder {
         return this;
     }
 
-    /** By unicast, and listening to others than the peers too. */
-    public SpecBuilder hearingAll() {
+    /** Makes a unicast instance also accept advertisements from hosts that are not its peers. */
+    public SpecBuilder acceptAnySender() {
         Transport.Unicast unicast = (Transport.Unicast) transport;
         transport = new Transport.Unicast(unicast.source(), unicast.peers(), unicast.hopLimit(), false, false);
         return this;
@@ -161,7 +162,7 @@ public final class SpecBuilder {
         return this;
     }
 
-    /** To one peer with a TTL, from whom advertisements may arrive with a range of them. */
+    /** Uses unicast to one peer, with the TTL to send and the range of TTLs to accept. */
     public SpecBuilder unicast(String peer, int ttl, int minTtl, int maxTtl) {
         transport = new Transport.Unicast(
                 Optional.empty(), List.of(new Transport.Peer(IpAddress.parse(peer), minTtl, maxTtl)), ttl, true, false);
@@ -183,7 +184,7 @@ public final class SpecBuilder {
         return this;
     }
 
-    /** One more with the same virtual router ID. */
+    /** Sets the number that distinguishes instances with the same virtual router ID. */
     SpecBuilder number(int value) {
         number = value;
         return this;

@@ -19,15 +19,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A host that does not run for a while, and what it does first when it runs again. */
+/** Tests what an engine does first when it resumes after a stall. */
 @Timeout(120)
 class StallTest extends TwoEngines {
     private static final String VIP = "10.77.0.100";
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
-    /** Keeps the engine's loop from running until something has happened elsewhere. */
+    /** Blocks the engine's event loop until the condition holds. */
     private static void stallUntil(VrrpEngine engine, Callable<Boolean> happened) {
         CountDownLatch over = new CountDownLatch(1);
         CompletableFuture<Void> stall = engine.run(() -> {
@@ -65,7 +65,7 @@ class StallTest extends TwoEngines {
                 .returns(VrrpState.MASTER, InstanceStatus::state)
                 .returns(heardByTwo, InstanceStatus::advertisementsReceived);
         assertThat(second.transitions).hasSize(2);
-        assertThat(first.troubles).isEmpty();
+        assertThat(first.errors).isEmpty();
     }
 
     @Test
@@ -92,12 +92,12 @@ class StallTest extends TwoEngines {
         stallUntil(one, () -> !net.hasAddress(11, VIP));
         await().until(() -> net.hasAddress(11, VIP));
         assertThat(first.transitions).hasSize(2);
-        assertThat(first.troubles).singleElement().asString().contains("expired on eth0 while MASTER");
+        assertThat(first.errors).singleElement().asString().contains("expired on eth0 while MASTER");
     }
 
     @Test
     void resumedProcessListensFirst() throws IOException {
-        Path log = folder.resolve("log");
+        Path log = directory.resolve("log");
         one.close();
         Process stopped = EngineProcess.start(net, 11, log, 200, 100);
         await().until(() -> net.hasAddress(11, VIP));
@@ -108,7 +108,7 @@ class StallTest extends TwoEngines {
         await().until(() -> !net.hasAddress(11, VIP));
         TestNet.run("kill -CONT " + stopped.pid());
         await().until(() -> Files.readString(log).contains("reason=STALLED"));
-        // Then it preempts, as it is told to: its first word is that of a new MASTER.
+        // It then preempts as configured, so its first advertisement after the stall is that of a new MASTER.
         awaitState(two, VrrpState.BACKUP);
         await().until(() -> Files.readString(log).contains("reason=PREEMPTED_LOWER_PRIORITY"));
         assertThat(second.transitions.getLast().reason()).isEqualTo(TransitionReason.HIGHER_PRIORITY);

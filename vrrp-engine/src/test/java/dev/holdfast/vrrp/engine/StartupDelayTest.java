@@ -15,7 +15,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Instances that only listen for a while after the start. */
+/** Tests the startup delay, during which instances only listen. */
 @Timeout(60)
 class StartupDelayTest extends TwoEngines {
     private static EngineSpec delayed(Duration delay, InstanceSpec... instances) {

@@ -20,7 +20,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Two instances on two links that move together, on hosts in network namespaces. */
+/** Tests a sync group of two instances on two links, on hosts in network namespaces. */
 @Timeout(120)
 class SyncGroupOnHostsTest extends TwoEngines {
     private static final String OUTER = "10.77.0.100";
@@ -102,14 +102,14 @@ class SyncGroupOnHostsTest extends TwoEngines {
         await().untilAsserted(() -> assertThat(first.groups)
                 .containsExactly("G1 BACKUP", "G1 MASTER", "G1 FAULT", "G1 BACKUP", "G1 MASTER"));
         assertThat(second.groups).containsExactly("G1 BACKUP", "G1 MASTER", "G1 BACKUP");
-        assertThat(first.troubles).isEmpty();
+        assertThat(first.errors).isEmpty();
     }
 
     @Test
     void keepsGroupTogetherOnSilentCutOfOneLink() {
         electFirst();
         net.cutSecond(11, true);
-        // Its inner member would take over by now; the outer one still hears the MASTER.
+        // On its own, host 12's inner instance would take over in this time, but the outer one still hears the MASTER.
         await().pollDelay(Duration.ofSeconds(1)).until(() -> true);
         assertThat(holdsNone(12)).isTrue();
         assertThat(holdsBoth(11)).isTrue();
@@ -147,7 +147,7 @@ class SyncGroupOnHostsTest extends TwoEngines {
         assertThat(holdsNone(11)).isTrue();
         assertThat(holdsBoth(12)).isTrue();
         assertThat(groupState(two)).isEqualTo(VrrpState.MASTER);
-        // Longer than it would take to preempt.
+        // Wait for longer than a preemption would take.
         await().during(Duration.ofSeconds(1)).until(() -> groupState(one) == VrrpState.BACKUP);
         assertThat(first.groups).containsExactly("G1 BACKUP", "G1 MASTER", "G1 BACKUP");
     }
@@ -155,7 +155,7 @@ class SyncGroupOnHostsTest extends TwoEngines {
     @Test
     void handsOverMemberWithoutSuccessorWithItsGroup() {
         electFirst();
-        // Its successor cannot speak there; where nobody is heard, the address goes in the end all the same.
+        // The successor cannot be heard on the second link, but that link's VIP must still move with the group.
         net.cutSecond(12, true);
         assertThat(one.handOver(Optional.of("outer")).join())
                 .extracting(HandoverResult::outcome)
@@ -189,7 +189,7 @@ class SyncGroupOnHostsTest extends TwoEngines {
                 .containsOnly("third");
         assertThat(groupState(one)).isEqualTo(VrrpState.MASTER);
 
-        // The old members still are one.
+        // The original members still move together.
         two.apply(grouped(outer(100), inner(100)), Set.of()).join();
         net.secondCarrier(11, false);
         awaitState(two, VrrpState.MASTER);

@@ -16,12 +16,12 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Remembers on one host who announces some addresses of one family on its eth0, and when. */
+/** Records the announcements of the given addresses that arrive on a host's eth0. All must be of one family. */
 final class Tap implements AutoCloseable {
-    private static final long LOOK_AGAIN_NANOS = 500_000;
+    private static final long POLL_INTERVAL_NANOS = 500_000;
     private static final Pattern LINK = Pattern.compile("^(\\d+): eth0", Pattern.MULTILINE);
 
-    /** A frame that was heard. */
+    /** A received announcement. */
     record Heard(long atNanos, AddressClaim claim) {
         String address() {
             return claim.address().toString();
@@ -40,13 +40,13 @@ final class Tap implements AutoCloseable {
                     AddressClaimSocket listener = family == IpFamily.IPV4
                             ? new ArpListener(new Libc(arena), ifindex)
                             : new NeighborAdvertisementListener(new Libc(arena), ifindex)) {
-                // A frame has the time at which it is read here.
+                // Frames are timestamped when this thread reads them, so it must not be delayed.
                 var _ = RealTimeScheduling.set(true);
                 listener.listenFor(addresses.stream().map(IpAddress::parse).toList());
                 open.countDown();
                 while (!closed) {
                     listener.drain(claim -> heard.add(new Heard(System.nanoTime(), claim)));
-                    LockSupport.parkNanos(LOOK_AGAIN_NANOS);
+                    LockSupport.parkNanos(POLL_INTERVAL_NANOS);
                 }
             }
         });
@@ -58,7 +58,7 @@ final class Tap implements AutoCloseable {
         }
     }
 
-    /** ip(8) looks at every namespace to name the other end, and complains, too, of one that is just being removed. */
+    /** Searches the output, because ip(8) may also print errors about other namespaces that are being removed. */
     static int ifindexOfEth0(TestNet net, int host) {
         String links = net.on(host, "ip -o link show dev eth0");
         Matcher link = LINK.matcher(links);
@@ -68,7 +68,7 @@ final class Tap implements AutoCloseable {
         return Integer.parseInt(link.group(1));
     }
 
-    /** The frames about one address. */
+    /** Returns the announcements of one address. */
     List<Heard> about(String address) {
         return heard.stream().filter(frame -> frame.address().equals(address)).toList();
     }

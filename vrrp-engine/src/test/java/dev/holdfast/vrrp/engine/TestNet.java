@@ -18,8 +18,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Hosts in network namespaces, on a bridge in one of its own. Host N has eth0 with 10.77.0.N/24 and MAC
- * 02:00:0a:4d:00:N. Removes everything again, and what a test run left behind that was killed.
+ * A test network of hosts in network namespaces, connected by a bridge in a separate namespace. Host N has eth0 with
+ * 10.77.0.N/24 and the MAC 02:00:0a:4d:00:N. Closing the network removes its namespaces and processes, and creating one
+ * removes the namespaces that killed test runs left behind.
  */
 final class TestNet implements AutoCloseable {
     private static final String PREFIX = "hfe";
@@ -29,7 +30,7 @@ final class TestNet implements AutoCloseable {
     private final List<String> namespaces = new ArrayList<>();
     private final List<Process> processes = new ArrayList<>();
 
-    /** Skips the test where namespaces cannot be made. */
+    /** Skips the test if network namespaces cannot be created. */
     static void assumePossible() {
         assumeTrue("root".equals(System.getProperty("user.name")), "needs root for network namespaces");
         assumeTrue(Files.isExecutable(Path.of("/usr/sbin/ip")) || Files.isExecutable(Path.of("/sbin/ip")), "needs ip");
@@ -53,19 +54,19 @@ final class TestNet implements AutoCloseable {
         plug(host);
     }
 
-    /** Does something on a thread of a host, and waits for it. */
+    /** Runs a task on a thread in the host's network namespace, and returns its result. */
     <T> T inside(int host, Callable<T> work) throws Exception {
         FutureTask<T> task = new FutureTask<>(work);
         threads(host).newThread(task).start();
         return task.get();
     }
 
-    /** One host more. */
+    /** Adds another host to the network. */
     void plugAnother(int host) {
         addHost(host);
     }
 
-    /** Gives a host its eth0, also after {@link #unplug}. */
+    /** Creates a host's eth0 and connects it to the bridge. This also reverts {@link #unplug}. */
     void plug(int host) {
         String port = "p" + host;
         exec(name + "sw", "ip link add " + port + " type veth peer name eth0 netns " + name + "h" + host);
@@ -76,7 +77,7 @@ final class TestNet implements AutoCloseable {
         on(host, "ip link set eth0 up");
     }
 
-    /** Connects two hosts by a cable besides the bridge; the first one's end has the MAC 02:00:0a:4e:00:HOST. */
+    /** Connects two hosts directly with a veth pair. The first host's end has the MAC 02:00:0a:4e:00:HOST. */
     void wire(int host, String device, int other, String otherDevice) {
         on(host, "ip link add " + device + " type veth peer name " + otherDevice + " netns " + name + "h" + other);
         on(host, "ip link set " + device + " address 02:00:0a:4e:00:%02x".formatted(host));
@@ -84,7 +85,7 @@ final class TestNet implements AutoCloseable {
         on(other, "ip link set " + otherDevice + " up");
     }
 
-    /** Gives hosts a second link: eth1 with 10.78.0.N/24, on a bridge of its own. */
+    /** Gives the hosts a second link on a separate bridge: eth1 with 10.78.0.N/24. */
     void addSecondLink(int... hosts) {
         exec(name + "sw", "ip link add br1 type bridge forward_delay 0");
         exec(name + "sw", "ip link set br1 up");
@@ -97,17 +98,17 @@ final class TestNet implements AutoCloseable {
         }
     }
 
-    /** Takes the far side of a host's second link down or up: the carrier goes. */
+    /** Like {@link #carrier}, for the host's second link. */
     void secondCarrier(int host, boolean up) {
         exec(name + "sw", "ip link set q" + host + (up ? " up" : " down"));
     }
 
-    /** Stops or lets pass the frames of a host's second link without the link going down. */
+    /** Like {@link #cut}, for the host's second link. */
     void cutSecond(int host, boolean cut) {
         exec(name + "sw", "bridge link set dev q" + host + " state " + (cut ? 0 : 3));
     }
 
-    /** Gives hosts IPv6 as well: fd00:77::N/64 and a link-local address, at once. */
+    /** Enables IPv6 on the hosts, with fd00:77::N/64 and a link-local address that are usable on return. */
     void enableIpv6(int... hosts) {
         for (int host : hosts) {
             on(host, "sysctl -qw net.ipv6.conf.all.accept_dad=0 net.ipv6.conf.eth0.accept_dad=0");
@@ -130,7 +131,7 @@ final class TestNet implements AutoCloseable {
         on(host, "ip link del eth0");
     }
 
-    /** Stops or lets pass a host's frames without its link going down. */
+    /** Blocks or unblocks a host's frames at the switch, while its link stays up. */
     void cut(int host, boolean cut) {
         exec(name + "sw", "bridge link set dev p" + host + " state " + (cut ? 0 : 3));
     }
@@ -140,13 +141,13 @@ final class TestNet implements AutoCloseable {
         exec(name + "sw", "bridge link set dev p" + host + " hairpin on");
     }
 
-    /** Takes the far side of a host's link down or up: the carrier goes. */
+    /** Sets the host's switch port up or down, so that the host gains or loses its carrier. */
     void carrier(int host, boolean up) {
         exec(name + "sw", "ip link set p" + host + (up ? " up" : " down"));
     }
 
-    /** The host behind the port where the switch has seen a MAC last; 0 if it has not, or has forgotten it. */
-    int whereIs(String mac) {
+    /** Returns the host on whose port the switch last saw the MAC, or 0 if the switch has no entry for it. */
+    int hostWithMac(String mac) {
         return exec(name + "sw", "bridge fdb show br br0")
                 .lines()
                 .filter(line -> line.startsWith(mac + " dev p"))
@@ -160,8 +161,8 @@ final class TestNet implements AutoCloseable {
     }
 
     /**
-     * An engine on a host, scheduled in real time as agents have it, where that is permitted: a machine that is busy
-     * with other things keeps none from being heard in time.
+     * Starts an engine on a host. As in the agent, it uses real-time scheduling if permitted, so that a busy machine
+     * does not delay its advertisements.
      */
     VrrpEngine engine(int host, EngineListener listener) {
         VrrpEngine engine = new VrrpEngine(listener, threads(host));
@@ -169,12 +170,12 @@ final class TestNet implements AutoCloseable {
         return engine;
     }
 
-    /** Runs a command on a host and gives its output; fails if it does. */
+    /** Runs a command on a host and returns its output. Throws if the command fails. */
     String on(int host, String command) {
         return exec(name + "h" + host, command);
     }
 
-    /** Starts a process on a host that lives until {@link #close} at most. */
+    /** Starts a process on a host. {@link #close} kills it if it is still running. */
     Process start(int host, Path output, String... command) throws IOException {
         List<String> line = new ArrayList<>(List.of("nsenter", "--net=/run/netns/" + name + "h" + host));
         line.addAll(List.of(command));

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Multicast groups and unicast TTLs as the kernel really sends and hands them over. */
+/** Tests multicast groups and unicast TTLs against the real kernel. */
 @Timeout(120)
 class TransportOnHostsTest extends TwoEngines {
     private static final Duration SLOW = Duration.ofSeconds(30);
@@ -56,7 +56,7 @@ class TransportOnHostsTest extends TwoEngines {
         awaitState(two, VrrpState.BACKUP);
         assertThat(net.on(12, "ip -4 maddr show dev eth0")).contains("224.0.0.18", "224.0.0.99");
 
-        // Whoever goes to another group leaves the one that nobody here needs any more.
+        // When an instance changes its group, the host leaves the old group if no other instance needs it.
         Engines.apply(
                         two,
                         List.of(
@@ -148,7 +148,7 @@ class TransportOnHostsTest extends TwoEngines {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void returningUnicastHostHearsMasterImmediately(boolean ipv6) {
-        // The MASTER asks once for the absent host, and not again during the test.
+        // Make the MASTER try to resolve the absent host only once during the test.
         net.on(12, "sysctl -qw net.ipv4.neigh.eth0.retrans_time_ms=60000 net.ipv6.neigh.eth0.retrans_time_ms=60000");
         net.cut(11, true);
         Engines.apply(
@@ -199,8 +199,8 @@ class TransportOnHostsTest extends TwoEngines {
                                         .build())
                                 .toList())
                 .join();
-        await().until(() -> status(one).advertisementsSent() > 25 || !first.troubles.isEmpty());
-        assertThat(first.troubles).isEmpty();
+        await().until(() -> status(one).advertisementsSent() > 25 || !first.errors.isEmpty());
+        assertThat(first.errors).isEmpty();
     }
 
     @Test
@@ -230,7 +230,10 @@ class TransportOnHostsTest extends TwoEngines {
                 .join();
         Engines.apply(
                         one,
-                        List.of(base(false).unicast("10.77.0.13").hearingAll().build()))
+                        List.of(base(false)
+                                .unicast("10.77.0.13")
+                                .acceptAnySender()
+                                .build()))
                 .join();
         awaitState(one, VrrpState.MASTER);
         assertThat(status(one).rejected()).isEmpty();
@@ -269,7 +272,7 @@ class TransportOnHostsTest extends TwoEngines {
                 .join();
         Engines.apply(two, List.of(spec().v3(TENTH).build())).join();
         awaitState(one, VrrpState.MASTER);
-        await().untilAsserted(() -> assertThat(second.troubles).hasSize(1));
+        await().untilAsserted(() -> assertThat(second.errors).hasSize(1));
         assertThat(status(two).state()).isEqualTo(VrrpState.BACKUP);
 
         Engines.apply(two, List.of(spec().v3(TENTH).checks(true, false).build()))
@@ -280,18 +283,18 @@ class TransportOnHostsTest extends TwoEngines {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void yieldsWithFinalAdvertisementOnlyIfConfigured(boolean lastWord) {
+    void yieldsWithFinalAdvertisementOnlyIfConfigured(boolean finalAdvertisement) {
         Engines.apply(
                         one,
                         List.of(spec().priority(255)
                                 .v3(SLOW)
-                                .rivals(new RivalPolicy(false, lastWord))
+                                .rivals(new RivalPolicy(false, finalAdvertisement))
                                 .build()))
                 .join();
-        // As an owner too; its address is the higher one.
+        // The second host is an owner too, and wins because it has the higher address.
         Engines.apply(two, List.of(spec().priority(255).v3(TENTH).build())).join();
         awaitState(one, VrrpState.BACKUP);
-        assertThat(status(one).advertisementsSent()).isEqualTo(lastWord ? 2 : 1);
+        assertThat(status(one).advertisementsSent()).isEqualTo(finalAdvertisement ? 2 : 1);
     }
 
     @ParameterizedTest

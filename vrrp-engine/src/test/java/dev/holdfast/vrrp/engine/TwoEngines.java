@@ -10,7 +10,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 
-/** Two engines, on hosts 11 and 12 of a {@link TestNet} that may have more hosts; what each tells is remembered. */
+/**
+ * A base class for tests with two engines, on hosts 11 and 12 of a {@link TestNet} that also has a host 13. The events
+ * of both engines are recorded.
+ */
 @Tag("e2e")
 abstract class TwoEngines {
     static final Duration TENTH = Duration.ofMillis(100);
@@ -30,7 +33,7 @@ abstract class TwoEngines {
         two = net.engine(12, second);
     }
 
-    /** What the hosts need before an engine looks at them. */
+    /** Sets up the hosts before the engines start. */
     void prepare(TestNet hosts) {}
 
     @AfterEach
@@ -42,7 +45,7 @@ abstract class TwoEngines {
         }
     }
 
-    /** Of the engine's first instance. */
+    /** Returns the status of the engine's first instance. */
     static InstanceStatus status(VrrpEngine engine) {
         return engine.status().join().getFirst();
     }

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Two hosts that hold one address, because something keeps their advertisements from each other. */
+/** Tests the detection of two hosts that have the same VIP because their advertisements are blocked. */
 @Tag("e2e")
 @Timeout(180)
 @Execution(ExecutionMode.CONCURRENT)
@@ -37,7 +37,7 @@ class VipConflictTest {
     private final RecordingListener first = new RecordingListener();
     private VrrpEngine one;
 
-    /** Each family's address, and how commands name the family. */
+    /** The VIP of each address family, and the family's name in commands. */
     enum Side {
         IPV4("10.77.0.100", 24, "ip", ""),
         IPV6("fd00:77::100", 64, "ip6", " nodad");
@@ -54,7 +54,7 @@ class VipConflictTest {
             this.addOptions = addOptions;
         }
 
-        /** Announces once; what comes later has another reason. */
+        /** Returns a spec that announces only once, so that any later announcement must have another cause. */
         InstanceSpec spec(int priority) {
             SpecBuilder builder = SpecBuilder.spec().priority(priority).announcements(ONCE);
             return (this == IPV4 ? builder.v3(TENTH) : builder.ipv6(TENTH)).build();
@@ -103,7 +103,7 @@ class VipConflictTest {
     void reportsOtherHolderWithMacUntilItIsGone(Side side) {
         startFirst(side);
         assertThat(status().conflicts()).isEmpty();
-        // A host that speaks no VRRP that we hear, as behind a firewall that drops protocol 112.
+        // Simulate a host whose advertisements do not arrive, as behind a firewall that drops protocol 112.
         String address = side.vip + "/" + side.prefix + " dev eth0";
         net.on(12, "ip addr add " + address + side.addOptions);
         await().until(() -> !first.conflicts.isEmpty());
@@ -137,7 +137,7 @@ class VipConflictTest {
             assertThat(second.conflicts).containsExactly(side.isHeldBy(FIRST_MAC));
             assertThat(status(two).state()).isEqualTo(VrrpState.MASTER);
 
-            // The better one does not hear that the other gives way; all it sees is that the claims end.
+            // The winner receives no message when the other host yields. It only sees that the claims stop.
             net.on(12, "nft delete table " + side.nftables + " filter");
             await().until(() -> status(two).state() == VrrpState.BACKUP);
             assertThat(second.conflicts).last().asString().startsWith("no longer: ");

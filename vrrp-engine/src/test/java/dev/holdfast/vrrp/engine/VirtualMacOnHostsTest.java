@@ -24,17 +24,17 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** The virtual MAC as the other hosts see it; host 13 is a neighbor that speaks no VRRP. */
+/** Tests how the virtual MAC appears to other hosts. Host 13 is a neighbor that does not run VRRP. */
 @Timeout(180)
 @Execution(ExecutionMode.CONCURRENT)
 class VirtualMacOnHostsTest extends TwoEngines {
     private static final String VIP = "10.77.0.100";
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
-    /** One way to speak VRRP, and what it looks like from outside. */
-    record Dialect(String name, UnaryOperator<SpecBuilder> change, String vip, String link, String mac) {
+    /** A protocol variant, and the values that other hosts should observe with it. */
+    record Variant(String name, UnaryOperator<SpecBuilder> change, String vip, String link, String mac) {
         @Override
         public String toString() {
             return name;
@@ -45,11 +45,11 @@ class VirtualMacOnHostsTest extends TwoEngines {
         }
     }
 
-    static Stream<Dialect> dialects() {
+    static Stream<Variant> variants() {
         return Stream.of(
-                new Dialect("version 2", s -> s, VIP, "vrrp.51", "00:00:5e:00:01:33"),
-                new Dialect("version 3", s -> s.v3(TENTH), VIP, "vrrp.51", "00:00:5e:00:01:33"),
-                new Dialect(
+                new Variant("version 2", s -> s, VIP, "vrrp.51", "00:00:5e:00:01:33"),
+                new Variant("version 3", s -> s.v3(TENTH), VIP, "vrrp.51", "00:00:5e:00:01:33"),
+                new Variant(
                         "version 3 over IPv6", s -> s.ipv6(TENTH), "fd00:77::100", "vrrp6.51", "00:00:5e:00:02:33"));
     }
 
@@ -72,7 +72,7 @@ class VirtualMacOnHostsTest extends TwoEngines {
         return net.on(host, "ip -o link show dev " + link).matches("(?s).*[<,]UP[,>].*");
     }
 
-    private String neighborSocket(int host, String setting) {
+    private String ipv4Setting(int host, String setting) {
         return net.on(host, "cat /proc/sys/net/ipv4/conf/eth0/" + setting).strip();
     }
 
@@ -81,7 +81,7 @@ class VirtualMacOnHostsTest extends TwoEngines {
     }
 
     private Process monitorNeighbors() throws IOException {
-        Path output = folder.resolve("neighbors");
+        Path output = directory.resolve("neighbors");
         Process monitor = net.start(13, output, "ip", "monitor", "neigh");
         await("the monitor to listen").until(() -> {
             net.on(13, "ip neigh replace 10.77.0.250 lladdr 02:00:00:00:00:01 dev eth0");
@@ -92,76 +92,76 @@ class VirtualMacOnHostsTest extends TwoEngines {
     }
 
     @ParameterizedTest
-    @MethodSource("dialects")
-    void neighborsKeepVirtualMacAcrossFailover(Dialect dialect) throws IOException {
-        Engines.apply(one, List.of(dialect.of(150))).join();
+    @MethodSource("variants")
+    void neighborsKeepVirtualMacAcrossFailover(Variant variant) throws IOException {
+        Engines.apply(one, List.of(variant.of(150))).join();
         awaitState(one, VrrpState.MASTER);
-        Engines.apply(two, List.of(dialect.of(100))).join();
+        Engines.apply(two, List.of(variant.of(100))).join();
         awaitState(two, VrrpState.BACKUP);
         Process monitor = monitorNeighbors();
-        ping(13, dialect.vip());
-        assertThat(net.on(13, "ip neigh show to " + dialect.vip())).contains("lladdr " + dialect.mac());
-        assertThat(holds(11, dialect.link(), dialect.vip())).isTrue();
-        assertThat(net.whereIs(dialect.mac())).isEqualTo(11);
-        assertThat(isUp(12, dialect.link())).isFalse();
+        ping(13, variant.vip());
+        assertThat(net.on(13, "ip neigh show to " + variant.vip())).contains("lladdr " + variant.mac());
+        assertThat(holds(11, variant.link(), variant.vip())).isTrue();
+        assertThat(net.hostWithMac(variant.mac())).isEqualTo(11);
+        assertThat(isUp(12, variant.link())).isFalse();
 
         net.cut(11, true);
         awaitState(two, VrrpState.MASTER);
-        assertThat(holds(12, dialect.link(), dialect.vip())).isTrue();
-        ping(13, dialect.vip());
-        assertThat(net.whereIs(dialect.mac())).isEqualTo(12);
+        assertThat(holds(12, variant.link(), variant.vip())).isTrue();
+        ping(13, variant.vip());
+        assertThat(net.hostWithMac(variant.mac())).isEqualTo(12);
 
         net.cut(11, false);
         awaitState(two, VrrpState.BACKUP);
-        await().until(() -> net.whereIs(dialect.mac()) == 11);
-        ping(13, dialect.vip());
-        // Hosts that ask their neighbors again, with the VIP as the sender of what they send.
+        await().until(() -> net.hostWithMac(variant.mac()) == 11);
+        ping(13, variant.vip());
+        // Make the MASTER resolve its neighbor again, for a packet that has the VIP as its source.
         net.on(11, "ip neigh flush dev eth0");
         net.on(
                 11,
-                "ping -c 2 -W 1 -I " + dialect.vip() + " "
-                        + (dialect.vip().contains(":") ? "fd00:77::13" : "10.77.0.13"));
-        ping(13, dialect.vip().contains(":") ? "fd00:77::11" : "10.77.0.11");
+                "ping -c 2 -W 1 -I " + variant.vip() + " "
+                        + (variant.vip().contains(":") ? "fd00:77::13" : "10.77.0.13"));
+        ping(13, variant.vip().contains(":") ? "fd00:77::11" : "10.77.0.11");
         monitor.destroy();
-        assertThat(Files.readString(folder.resolve("neighbors")).lines())
-                .filteredOn(line -> line.startsWith(dialect.vip() + " ") && line.contains("lladdr"))
+        assertThat(Files.readString(directory.resolve("neighbors")).lines())
+                .filteredOn(line -> line.startsWith(variant.vip() + " ") && line.contains("lladdr"))
                 .isNotEmpty()
-                .allSatisfy(line -> assertThat(line).contains("lladdr " + dialect.mac()));
-        assertThat(net.on(13, "ip neigh show to " + (dialect.vip().contains(":") ? "fd00:77::11" : "10.77.0.11")))
+                .allSatisfy(line -> assertThat(line).contains("lladdr " + variant.mac()));
+        assertThat(net.on(13, "ip neigh show to " + (variant.vip().contains(":") ? "fd00:77::11" : "10.77.0.11")))
                 .contains("lladdr 02:00:0a:4d:00:0b");
         assertThat(status(one).rejected()).isEmpty();
         assertThat(status(two).rejected()).isEmpty();
-        assertThat(first.troubles).isEmpty();
-        assertThat(second.troubles).isEmpty();
+        assertThat(first.errors).isEmpty();
+        assertThat(second.errors).isEmpty();
     }
 
     @ParameterizedTest
-    @MethodSource("dialects")
-    void sendsAdvertisementsFromVirtualMacAndInterfaceAddress(Dialect dialect) throws IOException {
-        Engines.apply(two, List.of(dialect.of(100))).join();
-        Path seen = folder.resolve("seen");
-        Process sniffer = net.start(13, seen, "tcpdump", "-lneti", "eth0", "ether", "src", dialect.mac());
+    @MethodSource("variants")
+    void sendsAdvertisementsFromVirtualMacAndInterfaceAddress(Variant variant) throws IOException {
+        Engines.apply(two, List.of(variant.of(100))).join();
+        Path seen = directory.resolve("seen");
+        Process sniffer = net.start(13, seen, "tcpdump", "-lneti", "eth0", "ether", "src", variant.mac());
         await().until(() -> Files.readString(seen).contains("listening on"));
         awaitState(two, VrrpState.MASTER);
-        Engines.apply(one, List.of(dialect.of(150))).join();
+        Engines.apply(one, List.of(variant.of(150))).join();
         awaitState(one, VrrpState.MASTER);
         awaitState(two, VrrpState.BACKUP);
         long heard = status(two).advertisementsReceived();
         await().until(() -> status(two).advertisementsReceived() > heard + 2);
-        String own = dialect.vip().contains(":") ? "fe80::aff:fe4d:b" : "10.77.0.11";
+        String own = variant.vip().contains(":") ? "fe80::aff:fe4d:b" : "10.77.0.11";
         await().until(() -> Files.readString(seen)
                 .lines()
                 .anyMatch(line -> line.contains(own + " > ") && line.contains("prio 150")));
         sniffer.destroy();
         List<String> frames = Files.readString(seen).lines().toList();
-        // A BACKUP must not say anything with it: no group is joined, no address is looked for.
+        // A BACKUP must not send anything from the virtual MAC, such as IGMP reports or router solicitations.
         assertThat(frames).noneMatch(line -> line.contains("igmp") || line.contains("router solicitation"));
-        assertThat(net.whereIs(dialect.mac())).isEqualTo(11);
+        assertThat(net.hostWithMac(variant.mac())).isEqualTo(11);
     }
 
     @Test
     void sendsAdvertisementsOnBaseInterfaceFromItsMac() throws IOException {
-        Path seen = folder.resolve("seen");
+        Path seen = directory.resolve("seen");
         Process sniffer = net.start(13, seen, "tcpdump", "-lneti", "eth0", "ip", "proto", "112");
         await().until(() -> Files.readString(seen).contains("listening on"));
         Engines.apply(
@@ -193,24 +193,24 @@ class VirtualMacOnHostsTest extends TwoEngines {
                                         .build()))
                 .join();
         awaitState(one, VrrpState.MASTER);
-        assertThat(neighborSocket(11, "arp_ignore")).isEqualTo("1");
-        assertThat(neighborSocket(11, "arp_announce")).isEqualTo("2");
+        assertThat(ipv4Setting(11, "arp_ignore")).isEqualTo("1");
+        assertThat(ipv4Setting(11, "arp_announce")).isEqualTo("2");
         assertThat(net.on(11, "ip -4 route")).doesNotContain("vrrp.");
         Engines.apply(one, List.of(spec().v3(TENTH).virtualMac().build())).join();
         assertThat(hasLink(11, "vrrp.52")).isFalse();
-        assertThat(neighborSocket(11, "arp_ignore")).isEqualTo("1");
+        assertThat(ipv4Setting(11, "arp_ignore")).isEqualTo("1");
         Engines.apply(one, List.of(spec().v3(TENTH).build())).join();
         assertThat(hasLink(11, "vrrp.51")).isFalse();
-        assertThat(neighborSocket(11, "arp_ignore")).isEqualTo("0");
-        assertThat(neighborSocket(11, "arp_announce")).isEqualTo("1");
+        assertThat(ipv4Setting(11, "arp_ignore")).isEqualTo("0");
+        assertThat(ipv4Setting(11, "arp_announce")).isEqualTo("1");
         awaitState(one, VrrpState.MASTER);
         assertThat(holds(11, "eth0", VIP)).isTrue();
-        assertThat(first.troubles).isEmpty();
+        assertThat(first.errors).isEmpty();
     }
 
     @Test
     void addressExpiresAfterKillAndNextStartAdoptsLeftovers() throws IOException {
-        Process killed = EngineProcess.startWithVirtualMac(net, 11, folder.resolve("log"), 100, 200);
+        Process killed = EngineProcess.startWithVirtualMac(net, 11, directory.resolve("log"), 100, 200);
         await().until(() -> holds(11, "vrrp.51", VIP));
         TestNet.run("kill -KILL " + killed.pid());
         await().until(() -> !holds(11, "vrrp.51", VIP));
@@ -228,26 +228,26 @@ class VirtualMacOnHostsTest extends TwoEngines {
         ping(13, VIP);
         Engines.apply(one, List.of()).join();
         assertThat(hasLink(11, "vrrp.51")).isFalse();
-        assertThat(neighborSocket(11, "arp_ignore")).isEqualTo("0");
-        assertThat(neighborSocket(11, "arp_announce")).isEqualTo("0");
-        assertThat(first.troubles).isEmpty();
+        assertThat(ipv4Setting(11, "arp_ignore")).isEqualTo("0");
+        assertThat(ipv4Setting(11, "arp_announce")).isEqualTo("0");
+        assertThat(first.errors).isEmpty();
     }
 
     @Test
     void removesLeftoverLinkIfVirtualMacIsOff() throws IOException {
-        Process killed = EngineProcess.startWithVirtualMac(net, 11, folder.resolve("log"), 100, 200);
+        Process killed = EngineProcess.startWithVirtualMac(net, 11, directory.resolve("log"), 100, 200);
         await().until(() -> holds(11, "vrrp.51", VIP));
         Engines.apply(two, List.of(spec().priority(50).v3(TENTH).virtualMac().build()))
                 .join();
         assertThat(hasLink(12, "vrrp.51")).isTrue();
-        // An agent that lives keeps what it has.
+        // The link is not a leftover while the agent that created it is still running.
         Engines.apply(one, List.of()).join();
         assertThat(hasLink(11, "vrrp.51")).isTrue();
         killed.destroyForcibly();
         await().until(() -> !killed.isAlive());
         Engines.apply(one, List.of()).join();
         assertThat(hasLink(11, "vrrp.51")).isFalse();
-        assertThat(neighborSocket(11, "arp_ignore")).isEqualTo("0");
+        assertThat(ipv4Setting(11, "arp_ignore")).isEqualTo("0");
     }
 
     @Test
@@ -261,7 +261,7 @@ class VirtualMacOnHostsTest extends TwoEngines {
         await().until(() -> holds(11, "vrrp.51", VIP));
         ping(13, VIP);
         assertThat(net.on(13, "ip neigh show to " + VIP)).contains("lladdr 00:00:5e:00:01:33");
-        assertThat(neighborSocket(11, "arp_ignore")).isEqualTo("1");
+        assertThat(ipv4Setting(11, "arp_ignore")).isEqualTo("1");
         net.carrier(11, false);
         awaitState(one, VrrpState.FAULT);
         await().until(() -> !isUp(11, "vrrp.51"));
@@ -314,7 +314,7 @@ class VirtualMacOnHostsTest extends TwoEngines {
         ping(13, VIP);
         assertThat(isUp(11, "vrrp.51")).isFalse();
         assertThat(first.conflicts).isEmpty();
-        assertThat(first.troubles).isEmpty();
+        assertThat(first.errors).isEmpty();
     }
 
     @Test
@@ -358,10 +358,10 @@ class VirtualMacOnHostsTest extends TwoEngines {
         assertThat(net.on(13, "ip neigh show to fd00:77::101")).contains("lladdr 00:00:5e:00:01:33");
         assertThat(net.on(11, "ip -4 route")).contains("10.78.0.0/24 dev vrrp.51");
         assertThat(net.on(11, "ip -6 addr show dev vrrp.51")).doesNotContain("fe80:");
-        assertThat(first.troubles).isEmpty();
+        assertThat(first.errors).isEmpty();
     }
 
-    /** As udev does on RHEL for every new link. */
+    /** On RHEL, udev enables the strict filter on every new link. */
     @Test
     void loosensStrictReversePathFilterAgain() {
         Engines.apply(one, List.of(spec().v3(TENTH.multipliedBy(3)).virtualMac().build()))

@@ -36,7 +36,7 @@ public final class RealTimeScheduling {
     /**
      * Makes the calling thread real-time (SCHED_RR) or normal. Its child threads and processes are always normal.
      *
-     * @return why the kernel rejected, as text; empty if it did not
+     * @return an error message if the kernel rejected the change, or empty on success
      */
     public static Optional<String> set(boolean realTime) {
         return set(CALLING_THREAD, "the event loop", realTime);
@@ -80,7 +80,7 @@ public final class RealTimeScheduling {
         try {
             return Files.readString(thread.resolve("comm")).strip();
         } catch (IOException e) {
-            // It has just ended.
+            // The thread has just exited.
             return "";
         }
     }

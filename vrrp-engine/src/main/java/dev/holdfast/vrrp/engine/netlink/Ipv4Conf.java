@@ -13,10 +13,7 @@ public enum Ipv4Conf {
     ARP_ANNOUNCE(18),
     /** The addresses for which ARP requests are answered: 0 means all, and 1 only those of the interface. */
     ARP_IGNORE(19),
-    /**
-     * Returns whether a secondary address is promoted (1) or removed (0) when the primary address of its subnet is
-     * removed.
-     */
+    /** Whether a secondary address is promoted (1) or removed (0) when the primary address of its subnet is removed. */
     PROMOTE_SECONDARIES(20);
 
     private static final Path IPV4 = Path.of("/proc/sys/net/ipv4/conf");

@@ -75,7 +75,7 @@ public final class TcpConnections implements AutoCloseable {
     private TcpConnections() {}
 
     /**
-     * Whether a connection to that address and port is stalled: its data is no longer acknowledged.
+     * Returns whether a connection to this address and port is stalled: its data is no longer acknowledged.
      *
      * @throws SystemCallException if the kernel does not list sockets
      */
@@ -117,14 +117,18 @@ public final class TcpConnections implements AutoCloseable {
 
     /**
      * Returns whether the server's end of an IPv4 connection, which may be half open, is in this network namespace.
-     * That is not the case if the connection is forwarded to a container. It throws as {@link #stalledTo} does.
+     * That is not the case if the connection is forwarded to a container.
+     *
+     * @throws SystemCallException if the kernel does not list sockets
      */
     public static boolean hasServerEnd(InetSocketAddress server, InetSocketAddress client) {
         return lookUp(server, client, socket -> socket.get(IDIAG_STATE) != TCP_LISTEN);
     }
 
     /**
-     * Returns whether connections wait to be accepted at this IPv4 address and port. Fails as {@link #stalledTo} does.
+     * Returns whether connections wait to be accepted at this IPv4 address and port.
+     *
+     * @throws SystemCallException if the kernel does not list sockets
      */
     public static boolean hasBacklog(InetSocketAddress server) {
         return lookUp(

@@ -28,7 +28,7 @@ class AdvertisementFilterTest {
                 Arguments.of("the same password", spec().pass("secret"), spec().pass("secret"), null),
                 Arguments.of("the same first eight bytes", spec().pass("12345678a"), spec().pass("12345678b"), null),
                 Arguments.of("another version", spec(), spec().v3(Duration.ofSeconds(1)), RejectReason.VERSION),
-                Arguments.of("a password too much", spec(), spec().pass("secret"), RejectReason.AUTH_TYPE),
+                Arguments.of("an unexpected password", spec(), spec().pass("secret"), RejectReason.AUTH_TYPE),
                 Arguments.of("no password", spec().pass("secret"), spec(), RejectReason.AUTH_TYPE),
                 Arguments.of("a wrong password", spec().pass("secret"), spec().pass("Secret"), RejectReason.AUTH_DATA),
                 Arguments.of(
@@ -38,23 +38,29 @@ class AdvertisementFilterTest {
                         RejectReason.ADVERTISEMENT_INTERVAL),
                 Arguments.of("another interval, version 3", spec().v3(tenth), spec().v3(tenth.multipliedBy(2)), null),
                 Arguments.of("a peer", spec().unicast("10.77.0.13", "10.77.0.12"), spec(), null),
-                Arguments.of("no peer", spec().unicast("10.77.0.13"), spec(), RejectReason.UNKNOWN_PEER),
+                Arguments.of("not a peer", spec().unicast("10.77.0.13"), spec(), RejectReason.UNKNOWN_PEER),
                 Arguments.of("no peers at all", spec().unicast(), spec(), RejectReason.UNKNOWN_PEER),
-                Arguments.of("no peer, but anybody is heard", spec().unicast().hearingAll(), spec(), null),
                 Arguments.of(
-                        "other addresses of no peer",
-                        spec().unicast().hearingAll(),
+                        "not a peer, but any sender is accepted",
+                        spec().unicast().acceptAnySender(),
+                        spec(),
+                        null),
+                Arguments.of(
+                        "other addresses from a non-peer",
+                        spec().unicast().acceptAnySender(),
                         spec().addresses("10.77.0.200"),
                         RejectReason.FOREIGN_ROUTER),
                 Arguments.of("other addresses", spec(), spec().addresses("10.77.0.200"), RejectReason.FOREIGN_ROUTER),
                 Arguments.of(
-                        "other addresses of a peer",
+                        "other addresses from a peer",
                         spec().unicast("10.77.0.12"),
                         spec().addresses("10.77.0.200"),
                         null),
-                Arguments.of("other addresses besides", spec(), spec().addresses("10.77.0.200", "10.77.0.100"), null),
+                Arguments.of(
+                        "other addresses in addition", spec(), spec().addresses("10.77.0.200", "10.77.0.100"), null),
                 Arguments.of("other addresses: none", spec(), spec().addresses(), null),
-                Arguments.of("other addresses than none", spec().addresses(), spec().addresses("10.77.0.200"), null),
+                Arguments.of(
+                        "other addresses, none configured", spec().addresses(), spec().addresses("10.77.0.200"), null),
                 Arguments.of(
                         "other addresses, strict",
                         spec().checks(true, false),
@@ -91,7 +97,7 @@ class AdvertisementFilterTest {
         assertThat(filter.comparesAddresses(known)).isEqualTo(compared);
     }
 
-    static Stream<Arguments> ways() {
+    static Stream<Arguments> paths() {
         SpecBuilder multicast = spec();
         SpecBuilder strict = spec().checks(true, false);
         SpecBuilder ownGroup = spec().group("224.0.0.99");
@@ -111,13 +117,13 @@ class AdvertisementFilterTest {
                 Arguments.of(routed, "10.77.0.11", 254, null),
                 Arguments.of(routed, "10.77.0.11", 250, null),
                 Arguments.of(routed, "10.77.0.11", 249, RejectReason.TTL),
-                Arguments.of(spec().unicast("10.77.0.13").hearingAll(), "10.77.0.11", 60, null),
-                // A stranger gets no benefit of anybody's range.
+                Arguments.of(spec().unicast("10.77.0.13").acceptAnySender(), "10.77.0.11", 60, null),
+                // A peer's TTL range does not apply to other senders.
                 Arguments.of(spec().unicast("10.77.0.13", 255, 1, 255), "10.77.0.11", 200, RejectReason.TTL));
     }
 
     @ParameterizedTest
-    @MethodSource("ways")
+    @MethodSource("paths")
     void rejectsWrongPathOrTtl(SpecBuilder receiver, String destination, int ttl, RejectReason expected) {
         AdvertisementFilter filter = new AdvertisementFilter(receiver.build());
         long to = IpAddress.parse(destination).low();

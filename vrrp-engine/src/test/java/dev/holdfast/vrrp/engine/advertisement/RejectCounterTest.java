@@ -9,11 +9,11 @@ class RejectCounterTest {
     @Test
     void countsAllAndReportsFirstThenPeriodically() {
         RejectCounter rejections = new RejectCounter();
-        int told = 0;
+        int listener = 0;
         for (int i = 0; i < 1000; i++) {
-            told += rejections.count(RejectReason.CHECKSUM, i) ? 1 : 0;
+            listener += rejections.count(RejectReason.CHECKSUM, i) ? 1 : 0;
         }
-        assertThat(told).isEqualTo(1);
+        assertThat(listener).isEqualTo(1);
         assertThat(rejections.count(RejectReason.TTL, 1000)).isTrue();
         assertThat(rejections.count(RejectReason.CHECKSUM, RejectCounter.QUIET_NANOS))
                 .isTrue();

@@ -7,7 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 
-/** The time since the host was booted, held against what the kernel says of it elsewhere. */
+/** Compares the boot clock with the uptime that the kernel reports. */
 class BootClockTest {
     private static long uptimeNanos() throws IOException {
         String seconds = Files.readString(Path.of("/proc/uptime")).split(" ", 2)[0];

@@ -13,7 +13,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Sizes as a C compiler gives them, and bytes as the kernel expects them on a little-endian machine. */
+/** Checks that struct sizes match those of a C compiler, and that the bytes are what a little-endian kernel expects. */
 class LayoutsTest {
     static Stream<Arguments> sizes() {
         return Stream.of(

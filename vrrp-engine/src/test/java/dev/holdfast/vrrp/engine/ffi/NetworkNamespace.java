@@ -24,7 +24,7 @@ public final class NetworkNamespace {
 
     private NetworkNamespace() {}
 
-    /** Makes threads that live in the namespace of that name. */
+    /** Returns a factory for threads that run in the named network namespace. */
     public static ThreadFactory threadsIn(String name) {
         return work -> new Thread(
                 () -> {

@@ -13,12 +13,12 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Against sockets of the kernel, of both kinds of names. */
+/** Tests sending to real Unix sockets, with both path names and abstract names. */
 class UnixDatagramTest {
     private static final String TEXT = "READY=1\nSTATUS=MASTER of VI_1 – long may it hold";
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private static String sentThrough(String name) {
         try (Arena arena = Arena.ofConfined()) {
@@ -43,17 +43,17 @@ class UnixDatagramTest {
 
     @Test
     void sendsToPath() {
-        assertThat(sentThrough(folder.resolve("notify").toString())).isEqualTo(TEXT);
+        assertThat(sentThrough(directory.resolve("notify").toString())).isEqualTo(TEXT);
     }
 
     @Test
     void sendsToAbstractName() {
-        assertThat(sentThrough("@holdfast-test-" + folder.getFileName())).isEqualTo(TEXT);
+        assertThat(sentThrough("@holdfast-test-" + directory.getFileName())).isEqualTo(TEXT);
     }
 
     @Test
     void namesMissingReceiver() {
-        String name = folder.resolve("nobody").toString();
+        String name = directory.resolve("nobody").toString();
 
         assertThatThrownBy(() -> UnixDatagram.send(name, TEXT))
                 .isInstanceOf(SystemCallException.class)

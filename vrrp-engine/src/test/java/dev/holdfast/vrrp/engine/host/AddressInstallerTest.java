@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** With a table of addresses that answers as told. */
+/** Tests the installer with a fake address table whose results the test controls. */
 class AddressInstallerTest {
     private static final int ETH0 = 3;
     private static final int LIFETIME = 4;
@@ -28,10 +28,10 @@ class AddressInstallerTest {
 
     private final HostNetwork network = new HostNetwork();
     private final List<String> calls = new ArrayList<>();
-    private final List<AddressInstaller.Failure> refused = new ArrayList<>();
+    private final List<AddressInstaller.Failure> failures = new ArrayList<>();
     private int answer;
     private @Nullable AddressRequest added;
-    private final AddressInstaller keeper = new AddressInstaller(network, new AddressInstaller.AddressTable() {
+    private final AddressInstaller installer = new AddressInstaller(network, new AddressInstaller.AddressTable() {
         @Override
         public int add(AddressRequest address) {
             calls.add("add " + address);
@@ -53,11 +53,11 @@ class AddressInstallerTest {
     });
 
     @BeforeEach
-    void theHostHasItsOwnAddress() {
-        there("10.77.0.11", 24, 0);
+    void addHostsOwnAddress() {
+        givenAddress("10.77.0.11", 24, 0);
     }
 
-    private void there(String address, int prefixLength, int protocol) {
+    private void givenAddress(String address, int prefixLength, int protocol) {
         network.accept(new NetlinkMessage.NewAddress(
                 new HostAddress(ETH0, IpAddress.parse(address), prefixLength, 0, 0, protocol)));
     }
@@ -72,24 +72,24 @@ class AddressInstallerTest {
 
     @Test
     void addsOnlyMissingAddresses() {
-        assertThat(keeper.acquire(_ -> ETH0, VIP, LIFETIME).added()).isEqualTo(VIP);
-        assertThat(keeper.acquire(_ -> ETH0, VIP, LIFETIME).added()).isEmpty();
+        assertThat(installer.acquire(_ -> ETH0, VIP, LIFETIME).added()).isEqualTo(VIP);
+        assertThat(installer.acquire(_ -> ETH0, VIP, LIFETIME).added()).isEmpty();
         assertThat(calls).containsExactly("add 10.77.0.100/24");
     }
 
     @Test
     void adoptsExistingAddressWithOtherPrefix() {
-        there("10.77.0.100", 32, 0);
-        assertThat(keeper.acquire(_ -> ETH0, VIP, LIFETIME).added()).isEmpty();
+        givenAddress("10.77.0.100", 32, 0);
+        assertThat(installer.acquire(_ -> ETH0, VIP, LIFETIME).added()).isEmpty();
         assertThat(calls).isEmpty();
-        keeper.release(_ -> ETH0, VIP, false);
+        installer.release(_ -> ETH0, VIP, false);
         assertThat(calls).containsExactly("remove 10.77.0.100/32");
     }
 
     @Test
     void treatsAlreadyExistingAddressAsHeld() {
         answer = -Errno.EEXIST.number();
-        AddressInstaller.Outcome outcome = keeper.acquire(_ -> ETH0, VIP, LIFETIME);
+        AddressInstaller.Outcome outcome = installer.acquire(_ -> ETH0, VIP, LIFETIME);
         assertThat(outcome.added()).isEmpty();
         assertThat(outcome.isComplete()).isTrue();
         assertThat(has("10.77.0.100")).isTrue();
@@ -98,7 +98,7 @@ class AddressInstallerTest {
     @Test
     void reportsKernelErrors() {
         answer = -Errno.EPERM.number();
-        assertThat(keeper.acquire(_ -> ETH0, VIP, LIFETIME).failed())
+        assertThat(installer.acquire(_ -> ETH0, VIP, LIFETIME).failed())
                 .containsExactly(new AddressInstaller.Failure(
                         VIP.getFirst(), AddressInstaller.Change.ADD, -Errno.EPERM.number()));
         assertThat(has("10.77.0.100")).isFalse();
@@ -107,9 +107,9 @@ class AddressInstallerTest {
     @Test
     void treatsVanishedAddressOrInterfaceAsReleased() {
         for (Errno gone : List.of(Errno.EADDRNOTAVAIL, Errno.ENODEV)) {
-            there("10.77.0.100", 24, HostAddress.HOLDFAST);
+            givenAddress("10.77.0.100", 24, HostAddress.HOLDFAST);
             answer = -gone.number();
-            AddressInstaller.Outcome outcome = keeper.release(_ -> ETH0, VIP, false);
+            AddressInstaller.Outcome outcome = installer.release(_ -> ETH0, VIP, false);
             assertThat(outcome.isComplete()).isTrue();
             assertThat(outcome.removed()).isEmpty();
             assertThat(has("10.77.0.100")).isFalse();
@@ -118,19 +118,19 @@ class AddressInstallerTest {
 
     @Test
     void doesNotReleaseAbsentAddress() {
-        keeper.release(_ -> ETH0, VIP, false);
+        installer.release(_ -> ETH0, VIP, false);
         assertThat(calls).isEmpty();
     }
 
     @Test
     void removesAddressesNotYetSeenWhenRoleEnds() {
         answer = -Errno.EADDRNOTAVAIL.number();
-        keeper.releaseUnknown(_ -> ETH0, VIP);
+        installer.releaseUnknown(_ -> ETH0, VIP);
         assertThat(calls).containsExactly("remove 10.77.0.100/24");
         calls.clear();
-        there("10.77.0.100", 24, HostAddress.HOLDFAST);
-        keeper.releaseUnknown(_ -> ETH0, VIP);
-        keeper.releaseUnknown(_ -> 0, VIP);
+        givenAddress("10.77.0.100", 24, HostAddress.HOLDFAST);
+        installer.releaseUnknown(_ -> ETH0, VIP);
+        installer.releaseUnknown(_ -> 0, VIP);
         assertThat(calls).isEmpty();
     }
 
@@ -141,51 +141,51 @@ class AddressInstallerTest {
                 new Link(9, "vrrp.51", 0, 0x00005e000133L, new Link.Macvlan(ETH0, Link.Macvlan.BRIDGE, alias))));
         network.accept(
                 new NetlinkMessage.NewAddress(new HostAddress(9, VIP.getFirst().address(), 24, 0, 0, 0)));
-        keeper.release(_ -> 9, VIP, false);
+        installer.release(_ -> 9, VIP, false);
         assertThat(calls).containsExactly("remove 10.77.0.100/24");
     }
 
     @Test
     void ownerKeepsHostsAddressAndReleasesAddedOnes() {
-        there("10.77.0.100", 24, 0);
-        keeper.release(_ -> ETH0, VIP, true);
+        givenAddress("10.77.0.100", 24, 0);
+        installer.release(_ -> ETH0, VIP, true);
         assertThat(calls).isEmpty();
-        there("10.77.0.100", 24, HostAddress.HOLDFAST);
-        keeper.release(_ -> ETH0, VIP, true);
+        givenAddress("10.77.0.100", 24, HostAddress.HOLDFAST);
+        installer.release(_ -> ETH0, VIP, true);
         assertThat(calls).containsExactly("remove 10.77.0.100/24");
     }
 
     @Test
     void treatsOnlyAddressOfInterfaceAsHostsOwn() {
         List<VipAddress> own = List.of(VipAddress.parse("10.77.0.11/24"));
-        keeper.release(_ -> ETH0, own, false);
+        installer.release(_ -> ETH0, own, false);
         assertThat(calls).isEmpty();
     }
 
     @Test
     void renewsOnlyAddedAddresses() {
-        // A DHCP client's, for example.
-        there("10.77.0.100", 24, 0);
-        keeper.renew(_ -> ETH0, VIP, LIFETIME, refused::add);
+        // This address was added by another program, such as a DHCP client.
+        givenAddress("10.77.0.100", 24, 0);
+        installer.renew(_ -> ETH0, VIP, LIFETIME, failures::add);
         assertThat(calls).isEmpty();
-        there("10.77.0.100", 24, HostAddress.HOLDFAST);
-        keeper.renew(_ -> ETH0, VIP, LIFETIME, refused::add);
-        keeper.renew(_ -> ETH0, VIP, 0, refused::add);
+        givenAddress("10.77.0.100", 24, HostAddress.HOLDFAST);
+        installer.renew(_ -> ETH0, VIP, LIFETIME, failures::add);
+        installer.renew(_ -> ETH0, VIP, 0, failures::add);
         assertThat(calls).containsExactly("renew 10.77.0.100/24 for 4", "renew 10.77.0.100/24 for 0");
     }
 
     @Test
     void doesNotRenewAbsentAddress() {
-        keeper.renew(_ -> ETH0, VIP, LIFETIME, refused::add);
+        installer.renew(_ -> ETH0, VIP, LIFETIME, failures::add);
         assertThat(calls).isEmpty();
     }
 
     @Test
     void reportsFailedRenewal() {
-        there("10.77.0.100", 24, HostAddress.HOLDFAST);
+        givenAddress("10.77.0.100", 24, HostAddress.HOLDFAST);
         answer = -Errno.ENODEV.number();
-        keeper.renew(_ -> ETH0, VIP, LIFETIME, refused::add);
-        assertThat(refused)
+        installer.renew(_ -> ETH0, VIP, LIFETIME, failures::add);
+        assertThat(failures)
                 .containsExactly(new AddressInstaller.Failure(
                         VIP.getFirst(), AddressInstaller.Change.RENEW, -Errno.ENODEV.number()));
     }
@@ -203,7 +203,7 @@ class AddressInstallerTest {
                         Optional.of(broadcast),
                         false,
                         Optional.of(true)));
-        keeper.acquire(
+        installer.acquire(
                 on -> on.options().device().isPresent() ? eth1 : ETH0,
                 List.of(VipAddress.parse("10.77.0.100/24"), vip),
                 LIFETIME);
@@ -223,8 +223,8 @@ class AddressInstallerTest {
     void missingDeviceFailsOnlyItsAddresses() {
         VipAddress elsewhere =
                 VipAddress.parse("10.77.1.100/24").with(AddressOptions.none().on("eth1"));
-        AddressInstaller.Outcome outcome =
-                keeper.acquire(vip -> vip.equals(elsewhere) ? 0 : ETH0, List.of(elsewhere, VIP.getFirst()), LIFETIME);
+        AddressInstaller.Outcome outcome = installer.acquire(
+                vip -> vip.equals(elsewhere) ? 0 : ETH0, List.of(elsewhere, VIP.getFirst()), LIFETIME);
         assertThat(outcome.failed())
                 .containsExactly(
                         new AddressInstaller.Failure(elsewhere, AddressInstaller.Change.ADD, -Errno.ENODEV.number()));
@@ -233,11 +233,11 @@ class AddressInstallerTest {
 
     @Test
     void releasesLastAddressOfDedicatedDevice() {
-        // A kernel that tells nobody's, as before Linux 5.18.
-        there("10.77.0.11", 24, 0);
+        // Before Linux 5.18, the kernel does not record who added an address.
+        givenAddress("10.77.0.11", 24, 0);
         VipAddress vip =
                 VipAddress.parse("10.77.0.11/24").with(AddressOptions.none().on("eth1"));
-        keeper.release(_ -> ETH0, List.of(vip), false);
+        installer.release(_ -> ETH0, List.of(vip), false);
         assertThat(calls).containsExactly("remove 10.77.0.11/24");
     }
 
@@ -256,12 +256,12 @@ class AddressInstallerTest {
 
     @Test
     void addsNoIpv6PrefixRouteIfHostHasOne() {
-        there("fd00:77::11", 64, 0);
-        keeper.acquire(_ -> ETH0, List.of(VipAddress.parse("fd00:77::100/64")), LIFETIME);
+        givenAddress("fd00:77::11", 64, 0);
+        installer.acquire(_ -> ETH0, List.of(VipAddress.parse("fd00:77::100/64")), LIFETIME);
         assertThat(added().entry().flags()).isEqualTo(HostAddress.IFA_F_NODAD | HostAddress.IFA_F_NOPREFIXROUTE);
-        keeper.acquire(_ -> ETH0, List.of(VipAddress.parse("fd00:78::100/64")), LIFETIME);
+        installer.acquire(_ -> ETH0, List.of(VipAddress.parse("fd00:78::100/64")), LIFETIME);
         assertThat(added().entry().flags()).isEqualTo(HostAddress.IFA_F_NODAD);
-        keeper.acquire(_ -> ETH0, List.of(VipAddress.parse("fd00:77::101/128")), LIFETIME);
+        installer.acquire(_ -> ETH0, List.of(VipAddress.parse("fd00:77::101/128")), LIFETIME);
         assertThat(added().entry().flags()).isEqualTo(HostAddress.IFA_F_NODAD);
     }
 }

@@ -7,7 +7,7 @@ import dev.holdfast.vrrp.engine.netlink.Link;
 import dev.holdfast.vrrp.engine.netlink.NetlinkMessage;
 import org.junit.jupiter.api.Test;
 
-/** What is told of links, and that nothing is told twice. */
+/** Tests which link changes are reported, and that none is reported twice. */
 class LinkChangeReporterTest {
     private static final int UP = Link.IFF_UP | Link.IFF_RUNNING | Link.IFF_LOWER_UP;
 
@@ -38,7 +38,7 @@ class LinkChangeReporterTest {
         link(2, "eth0", UP);
         network.accept(new NetlinkMessage.LinkGone(2));
         link(3, "eth0", UP);
-        assertThat(listener.links).as("it never was another one").containsExactly("eth0 UP");
+        assertThat(listener.links).as("the reported state never changed").containsExactly("eth0 UP");
 
         link(3, "lan0", UP);
         assertThat(listener.links).containsExactlyInAnyOrder("eth0 UP", "eth0 ABSENT", "lan0 UP");

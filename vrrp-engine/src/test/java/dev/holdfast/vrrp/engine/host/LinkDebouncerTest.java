@@ -9,7 +9,7 @@ import java.util.Map;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** One state for each tick, of a link that was up; the delays are 2 ticks down and 3 ticks up. */
+/** Feeds in one link state per tick. The link starts up, the down delay is 2 ticks, and the up delay is 3 ticks. */
 class LinkDebouncerTest {
     private static final Map<Character, LinkState> STATES = Map.of(
             'U',

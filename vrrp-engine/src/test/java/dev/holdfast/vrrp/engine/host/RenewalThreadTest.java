@@ -12,7 +12,7 @@ import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** With a kernel whose lock somebody else has. */
+/** Tests renewals with a fake kernel that blocks, as when another process holds the RTNL lock. */
 @Timeout(120)
 class RenewalThreadTest {
     private static final AddressRequest VIP =

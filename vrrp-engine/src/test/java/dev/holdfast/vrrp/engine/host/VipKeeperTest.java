@@ -15,7 +15,7 @@ import java.util.function.IntConsumer;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** With a kernel that accepts every change, and whose events come when the test says so. */
+/** Uses a fake kernel that accepts every change, and only delivers events when the test sends them. */
 class VipKeeperTest {
     private static final long SECOND = 1_000_000_000;
 
@@ -60,7 +60,7 @@ class VipKeeperTest {
         keeper.renew(2 * SECOND);
         network.accept(new NetlinkMessage.AddressGone(network.addresses().getFirst(), removerPort));
 
-        assertThat(keeper.repair(2 * SECOND, true)).as("put back and announced").isTrue();
-        assertThat(listener.troubles).hasSize(reports).first().asString().contains("expired on eth0");
+        assertThat(keeper.repair(2 * SECOND, true)).as("restored and announced").isTrue();
+        assertThat(listener.errors).hasSize(reports).first().asString().contains("expired on eth0");
     }
 }

@@ -144,7 +144,7 @@ class EngineLoopTest {
         }
     }
 
-    /** Ties the calling thread to the first CPU that this process may use. */
+    /** Pins the calling thread to the first CPU that this process may use. */
     private static void pinToOneCpu() throws Exception {
         String cpu =
                 Files.readString(Path.of("/proc/self/status")).replaceAll("(?s).*Cpus_allowed_list:\\s*(\\d+).*", "$1");

@@ -19,7 +19,7 @@ class RealTimeSchedulingTest {
                 .resolve("sched");
     }
 
-    /** What the kernel says of a thread: policy 0 is ordinary, 2 is SCHED_RR. */
+    /** Returns a thread's scheduling policy according to the kernel: 0 is SCHED_OTHER, and 2 is SCHED_RR. */
     private static String policy(Path thread) throws IOException {
         return Files.readString(thread)
                 .lines()
@@ -30,7 +30,7 @@ class RealTimeSchedulingTest {
     }
 
     private static final class OnThread extends Thread {
-        private Throwable failure = new AssertionError("it never ran");
+        private Throwable failure = new AssertionError("the thread never ran");
 
         @Override
         public void run() {

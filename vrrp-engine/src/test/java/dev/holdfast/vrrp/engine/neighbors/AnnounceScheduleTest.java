@@ -41,17 +41,17 @@ class AnnounceScheduleTest {
         return schedule.poll(START + milli * MILLI);
     }
 
-    /** When it says what, in milliseconds from the start, up to a number. */
-    private static List<String> walk(AnnounceSchedule schedule, int most) {
-        List<String> said = new ArrayList<>();
-        while (schedule.deadlineNanos() != Long.MAX_VALUE && said.size() < most) {
+    /** Runs the schedule for a limited number of steps, and returns what was due when, in ms from the start. */
+    private static List<String> walk(AnnounceSchedule schedule, int limit) {
+        List<String> announcements = new ArrayList<>();
+        while (schedule.deadlineNanos() != Long.MAX_VALUE && announcements.size() < limit) {
             long due = schedule.deadlineNanos();
-            if (said.isEmpty() || due > START) {
+            if (announcements.isEmpty() || due > START) {
                 assertThat(schedule.poll(due - 1)).isEqualTo(Due.NOTHING);
             }
-            said.add((due - START) / MILLI + " " + schedule.poll(due));
+            announcements.add((due - START) / MILLI + " " + schedule.poll(due));
         }
-        return said;
+        return announcements;
     }
 
     @Test
@@ -72,7 +72,7 @@ class AnnounceScheduleTest {
                         "5400 REPETITION");
     }
 
-    /** A MASTER that was cut off cannot know who else announced its addresses, nor when the cut was mended. */
+    /** After a partition, a MASTER knows neither who else announced its VIPs, nor when the partition ended. */
     @Test
     void correctsNeighborsWithinOneSecondByDefault() {
         AnnounceSchedule schedule = new AnnounceSchedule(AnnounceSpec.DEFAULT);
@@ -176,12 +176,12 @@ class AnnounceScheduleTest {
     void limitsAnswersToFastRivalBySpacing() {
         AnnounceSchedule schedule = schedule(0);
         schedule.start(START);
-        int said = 0;
+        int announcements = 0;
         for (int milli = 0; milli < 1_000; milli += 10) {
-            said += takeAt(schedule, milli) == Due.NOTHING ? 0 : 1;
+            announcements += takeAt(schedule, milli) == Due.NOTHING ? 0 : 1;
             schedule.reannounce(START + milli * MILLI);
         }
-        assertThat(said).isEqualTo(10);
+        assertThat(announcements).isEqualTo(10);
     }
 
     @Test

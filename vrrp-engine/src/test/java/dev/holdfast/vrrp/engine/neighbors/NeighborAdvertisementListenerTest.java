@@ -13,7 +13,7 @@ class NeighborAdvertisementListenerTest {
     private static final IpAddress OTHER = IpAddress.parse("fd00:77:0:1::100");
     private static final long[] BOTH = NeighborAdvertisementListener.filter(List.of(ONE, OTHER));
 
-    /** What the kernel makes of an advertisement: the part of classic BPF that the program uses. */
+    /** Runs the filter on an advertisement, interpreting the subset of classic BPF that the program uses. */
     private static boolean passes(long[] program, int hopLimit, IpAddress target) {
         ByteBuffer packet = ByteBuffer.allocate(32);
         packet.position(8);
@@ -34,7 +34,7 @@ class NeighborAdvertisementListenerTest {
                 default -> throw new AssertionError("instruction " + Long.toHexString(program[at]));
             }
         }
-        throw new AssertionError("it runs off its end");
+        throw new AssertionError("the program has no return instruction");
     }
 
     @Test

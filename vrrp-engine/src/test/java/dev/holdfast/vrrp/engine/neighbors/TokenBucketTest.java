@@ -39,7 +39,7 @@ class TokenBucketTest {
             assertThat(lastSecond.size()).isLessThanOrEqualTo(limit);
         }
         assertThat(atOnce).isBetween(limit / 2 - 1, limit / 2);
-        // Nothing is kept back for good: half of the limit in each of the ten seconds, and the half that goes at once.
+        // The bucket keeps refilling: half of the limit in each of the ten seconds, plus the initial burst.
         assertThat(sent).isGreaterThan(limit * 4);
     }
 

@@ -23,7 +23,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Against bytes that a kernel has sent, and against bytes that none ever would. */
+/** Tests the codec with messages captured from a kernel, and with malformed ones. */
 class AddressCodecTest {
     /** The netlink port of the process whose removal was recorded. */
     private static final int PORT = 0x461e;
@@ -125,7 +125,7 @@ class AddressCodecTest {
                                 0));
     }
 
-    /** Else each of our own would be a change of the host, at which all instances look. */
+    /** Otherwise, each VIP that the engine adds would count as a change to the host, and wake all instances. */
     @Test
     void ignoresSecondaryFlag() {
         ByteBuffer out = ByteBuffer.allocate(NetlinkCodec.MAX_REQUEST);
@@ -155,7 +155,7 @@ class AddressCodecTest {
         assertThat(read(route)).isEmpty();
     }
 
-    /** Wireless extensions tell of each scan: the name, and nothing of the MAC that the link has. */
+    /** Wireless extensions send a link event for each scan, which contains the link's name but not its MAC. */
     @Test
     void ignoresWirelessScanEvent() {
         ByteBuffer scan = ByteBuffer.allocate(48).order(ByteOrder.nativeOrder());
@@ -191,7 +191,7 @@ class AddressCodecTest {
             byte[] bytes = seedBytes.get(random.nextInt(seedBytes.size())).clone();
             bytes = Arrays.copyOf(bytes, random.nextInt(bytes.length + 1));
             for (int flips = random.nextInt(8); flips >= 0 && bytes.length > 0; flips--) {
-                // Lengths and types stand in the first bytes; that is where lies do harm.
+                // Lengths and types are in the first bytes, so corruption does the most harm there.
                 int at = random.nextBoolean()
                         ? random.nextInt(Math.min(48, bytes.length))
                         : random.nextInt(bytes.length);

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 class LinkCodecTest {
     private static final int IFINFOMSG_LENGTH = 16;
 
-    /** Linux 7.2 answers "NLA_F_NESTED is missing" otherwise. Most kernels that run the tests accept both forms. */
+    /** Otherwise, Linux 7.2 answers "NLA_F_NESTED is missing". Most kernels that run the tests accept both forms. */
     @Test
     void marksContainersOfIpv4SettingsAsNested() {
         ByteBuffer request = ByteBuffer.allocate(NetlinkCodec.MAX_REQUEST).order(ByteOrder.nativeOrder());

@@ -13,8 +13,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Whatever comes out of a netlink socket: it is read within its limits, and what it says of an address can be asked
- * for.
+ * Checks that the codec stays within bounds on arbitrary netlink input, and that every address that it decodes can be
+ * encoded as a request.
  */
 @Tag("fuzz")
 @Timeout(60)
@@ -35,11 +35,11 @@ class NetlinkCodecFuzzTest {
         assertThat(exact.limit()).isEqualTo(bytes.length);
         assertThat(complete).isNotEqualTo(exact.hasRemaining());
         assertThat(messages.size()).isLessThanOrEqualTo(bytes.length / SHORTEST_MESSAGE);
-        whatSurroundsThemDoesNotMatter(bytes, complete, messages);
+        assertIndependentOfBuffer(bytes, complete, messages);
         for (NetlinkMessage message : messages) {
             switch (message) {
-                case NetlinkMessage.NewAddress(HostAddress address) -> readsBack(address);
-                case NetlinkMessage.AddressGone(HostAddress address, int _) -> readsBack(address);
+                case NetlinkMessage.NewAddress(HostAddress address) -> assertRoundTrips(address);
+                case NetlinkMessage.AddressGone(HostAddress address, int _) -> assertRoundTrips(address);
                 case NetlinkMessage.NewLink(Link link) -> {
                     assertThat(link.mac() >>> 48).isZero();
                     assertThat(link.macBytes()).hasSize(6);
@@ -52,7 +52,7 @@ class NetlinkCodecFuzzTest {
         }
     }
 
-    private static void whatSurroundsThemDoesNotMatter(byte[] bytes, boolean complete, List<NetlinkMessage> expected) {
+    private static void assertIndependentOfBuffer(byte[] bytes, boolean complete, List<NetlinkMessage> expected) {
         for (int filling : new int[] {0x00, 0xFF}) {
             ByteBuffer larger = ByteBuffer.allocateDirect(bytes.length + 64);
             while (larger.hasRemaining()) {
@@ -65,8 +65,8 @@ class NetlinkCodecFuzzTest {
         }
     }
 
-    /** A request to put the address there says the same of it, apart from what is the kernel's to say. */
-    private static void readsBack(HostAddress address) {
+    /** Checks that the address survives a round trip through a request, except for the fields that the kernel sets. */
+    private static void assertRoundTrips(HostAddress address) {
         assertThat(address.address().family()).isIn((Object[]) IpFamily.values());
         ByteBuffer request = ByteBuffer.allocate(NetlinkCodec.MAX_REQUEST);
         AddressCodec.addAddress(request, 1, AddressRequest.of(address, 4));

@@ -13,11 +13,11 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What somebody sees who starts it without the rights: a JVM of its own with a capability taken away. */
+/** Tests the errors for missing privileges, by starting a separate JVM without one of the capabilities. */
 @Tag("e2e")
 @Timeout(60)
-class MissingRightsTest {
-    /** Starts an engine and prints how that went. */
+class MissingCapabilitiesTest {
+    /** Starts an engine and prints the result. */
     static final class Starter {
         public static void main(String[] args) {
             try (VrrpEngine _ = new VrrpEngine(new RecordingListener())) {

@@ -6,10 +6,10 @@ import org.junit.platform.launcher.LauncherSession;
 import org.junit.platform.launcher.LauncherSessionListener;
 
 /**
- * Gives every condition that a test of this module waits for a minute, if the test says nothing else: the deadline is
- * for what never comes, and not for a busy machine. JUnit finds this class by the file in META-INF/services.
+ * Raises Awaitility's default timeout to one minute for this module, so that a timeout means that a condition never
+ * became true, and not that the machine was busy. JUnit loads this class through META-INF/services.
  */
-public final class Patience implements LauncherSessionListener {
+public final class DefaultAwaitTimeout implements LauncherSessionListener {
     @Override
     public void launcherSessionOpened(LauncherSession session) {
         Awaitility.setDefaultTimeout(Duration.ofMinutes(1));
