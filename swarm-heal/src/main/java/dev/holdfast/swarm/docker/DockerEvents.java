@@ -73,7 +73,7 @@ public record DockerEvents(DockerConnection client) implements DockerEventSource
     }
 
     private static void read(InputStream stream, Consumer<Query.EventType> listener) throws IOException {
-        // Only the type is kept, so an event of any size takes no memory.
+        // Only the type is kept, so an event of any size takes little memory.
         try (JsonParser parser = DockerJson.JSON.createParser(stream)) {
             while (parser.nextToken() != null) {
                 if (parser.currentToken() == JsonToken.VALUE_STRING && "Type".equals(parser.currentName())) {

@@ -20,6 +20,9 @@ import java.util.random.RandomGenerator;
  * Probes published TCP ports in parallel, the way a client on this host would connect to them. It also detects when a
  * local port leads only to Docker's <em>placeholder</em>, the socket that reserves the port. That happens when Docker's
  * firewall rules are missing.
+ *
+ * @param probe opens the TCP connections, to any host
+ * @param host inspects this host's sockets
  */
 record PublishedPortSensor(ManagerProbe probe, HostGateway host, Threads threads, RandomGenerator random) {
 
@@ -39,10 +42,11 @@ record PublishedPortSensor(ManagerProbe probe, HostGateway host, Threads threads
     private static final Duration SERVICE_TIMEOUT = Duration.ofSeconds(1);
 
     /**
-     * Probes the ports by which the agents compare their hosts, to decide which of them should own a VIP. This host's
-     * own ports appear in the result only if they lead to the placeholder.
+     * Probes the ports by which the agents compare their hosts, to decide which of them should own a VIP. The other
+     * hosts' ports are probed from here. This host's own ports are only checked for the placeholder, and appear in the
+     * result only if they lead to it.
      */
-    List<PortProbeResult> probeCompared(Query.ProbePublishedPorts query) {
+    List<PortProbeResult> probeForVipRanking(Query.ProbePublishedPorts query) {
         Map<Endpoint, PortOutcome> outcomes = probeAll(endpoints(query.hosts()), COMPARISON_TIMEOUT);
         endpoints(query.own()).stream()
                 .filter(port -> endsAtPlaceholder(port, query.meshPorts().contains(port.port())))
@@ -68,13 +72,18 @@ record PublishedPortSensor(ManagerProbe probe, HostGateway host, Threads threads
     }
 
     /**
-     * Returns whether connections to the port end up at Docker's placeholder socket. The routing mesh balances
-     * connections round-robin, so with a fixed number of connections per interval, this check could always hit the same
-     * dead task and so hide it from the other agents' probes. A second connection at random breaks that pattern.
+     * Returns whether connections to the port end up at Docker's placeholder socket.
+     *
+     * <p>Each connection through the routing mesh advances its round-robin counter. If this frequent check always made
+     * one connection, it could fall into step with the other agents' probes, so that these never reach a dead task. An
+     * extra connection at random prevents that.
      */
     private boolean endsAtPlaceholder(Endpoint port, boolean inMesh) {
-        return host.endsAtPlaceholder(port, inMesh)
-                || (inMesh && random.nextBoolean() && host.endsAtPlaceholder(port, true));
+        if (host.endsAtPlaceholder(port, inMesh)) {
+            return true;
+        }
+        boolean makesExtraConnection = inMesh && random.nextBoolean();
+        return makesExtraConnection && host.endsAtPlaceholder(port, inMesh);
     }
 
     private static List<Endpoint> endpoints(List<Query.ProbePublishedPorts.Target> targets) {

@@ -131,7 +131,7 @@ public final class Sensors {
             case Query.ListClaimants _ -> environment.services().listClaimants();
 
             // Published ports and overlay networks.
-            case Query.ProbePublishedPorts probe -> ports.probeCompared(probe);
+            case Query.ProbePublishedPorts probe -> ports.probeForVipRanking(probe);
             case Query.ProbeServicePorts _ -> probeServicePorts(world);
             case Query.ProbeOverlay _ -> probeOverlay(world);
             case Query.ListOverlayNetworks _ -> environment.services().listOverlayNetworks();

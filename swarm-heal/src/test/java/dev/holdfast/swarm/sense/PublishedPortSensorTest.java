@@ -38,7 +38,7 @@ class PublishedPortSensorTest {
         AtomicInteger connections = new AtomicInteger();
 
         var results = sensor(_ -> connections.incrementAndGet() > failures)
-                .probeCompared(new Query.ProbePublishedPorts(List.of(PEER), List.of(), List.of()));
+                .probeForVipRanking(new Query.ProbePublishedPorts(List.of(PEER), List.of(), List.of()));
 
         assertThat(results).containsExactly(new PortProbeResult(PEER.address(), Map.of(80, expected)));
         assertThat(connections).hasValue(expectedConnections);
@@ -49,7 +49,7 @@ class PublishedPortSensorTest {
         fixture.stubs.put("endsAtPlaceholder", arguments -> arguments[1]);
 
         var results = sensor(_ -> true)
-                .probeCompared(new Query.ProbePublishedPorts(List.of(), List.of(OWN), /* meshPorts= */ List.of(443)));
+                .probeForVipRanking(new Query.ProbePublishedPorts(List.of(), List.of(OWN), /* meshPorts= */ List.of(443)));
 
         assertThat(results).containsExactly(new PortProbeResult(OWN.address(), Map.of(443, PortOutcome.PLACEHOLDER)));
     }

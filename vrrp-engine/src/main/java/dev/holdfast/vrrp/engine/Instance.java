@@ -444,7 +444,7 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
     // ---- Faults and the link
 
     private void refreshLink() {
-        claims.updateLink(spec);
+        claims.reconcile(spec);
         if (link.refresh(now, spec)) {
             publisher.forget();
             router.reconfigure(now, settings(spec, link.source()));

@@ -36,24 +36,13 @@ import org.slf4j.LoggerFactory;
  * state directory. In a merge, the entry with the higher version wins. A removed ("forgotten") host keeps an entry as a
  * tombstone.
  *
- * <p>Anybody who has a token (cluster secret) can forge entries. The list therefore records the tokens under which it
- * was written, and replacing a leaked token cleans it:
+ * <p>Two secrets protect the list. Every member has the <em>cluster token</em>, and {@link TokenHistory} describes how
+ * the list is cleaned when that token is rotated. If it is replaced in a single step, see {@link #loadFor}. Only managers
+ * have Swarm's <em>manager join token</em>, with which they sign the policy and the witnesses. {@link SettingAuthority}
+ * decides which versions of these <em>manager-only</em> settings a host accepts.
  *
- * <ol>
- *   <li>The operator adds a new token. {@link #open} records it next to the old token, and keeps the list.
- *   <li>The operator removes the old token, and the members reconnect with the new one.
- *   <li>{@link #rebuildIfTokenRetired} keeps only the members that have reconnected, and marks the old token as
- *       retired.
- *   <li>A host that was down meanwhile may return with the old list. {@link #merge} takes at most that host's own entry
- *       from it.
- * </ol>
- *
- * <p>An operator may also replace the token in a single step. The agent then forgets the members, but keeps the
- * settings and the service VIPs, unless the host has moved to a different cluster. See {@link #loadFor}.
- *
- * <p>The policy and the witnesses need more than the token: see {@link SettingAuthority} and {@link #verifySettings}.
- *
- * <p>This object's lock guards all mutable fields. Only {@link #list()} and {@link #isInSyncWith} read without it.
+ * <p>This object's lock guards all mutable fields. The methods that are not synchronized only read {@link #list} and
+ * {@link #peerLists}, which are safe to read without it.
  */
 public final class Membership {
     private static final String FILE = "members";
@@ -68,19 +57,13 @@ public final class Membership {
     private volatile MemberList list = MemberList.EMPTY;
 
     /**
-     * The newest manager-only settings that were made on this host, or whose proof it has checked. These are the only
-     * ones that it signs, for example after a rotation of the join token.
+     * The newest manager-only settings that were made on this host, or whose signature it has checked. These are the only
+     * ones that it signs, for example after a rotation of the join token. They are kept in a list without members, so
+     * that they can be merged into {@link #list} like any other replica.
      */
-    private MemberList trusted = MemberList.EMPTY;
+    private MemberList trustedSettings = MemberList.EMPTY;
 
-    /** The IDs of the tokens under which the list was written. Anybody who has one of them could have changed it. */
-    private Set<String> listTokenIds = Set.of();
-
-    /** The IDs of the tokens that the configuration accepts. */
-    private Set<String> acceptedTokenIds = Set.of();
-
-    /** The IDs of the tokens that the configuration accepted in the past, but no longer does. */
-    private final Set<String> retiredTokenIds = new HashSet<>();
+    private TokenHistory tokens = TokenHistory.EMPTY;
 
     /** The VIPs of the cluster that the list belongs to. */
     private Set<String> vips = Set.of();
@@ -158,24 +141,19 @@ public final class Membership {
                     .tryLoad(FILE, SavedState.class)
                     .orElse(new SavedState(Set.of(), Set.of(), Set.of(), MemberList.EMPTY, MemberList.EMPTY));
             loaded = true;
-            listTokenIds = state.tokenIds();
-            retiredTokenIds.addAll(state.retiredTokenIds());
+            tokens = new TokenHistory(state.tokenIds(), /* accepted= */ Set.of(), state.retiredTokenIds());
             vips = state.vips();
             list = state.list();
-            trusted = state.trusted();
+            trustedSettings = state.trusted();
         }
         return keptIn(cluster, list);
     }
 
     private MemberList keptIn(ClusterIdentity cluster, MemberList saved) {
-        if (hasKnownToken(cluster)) {
+        if (tokens.includesTokenOf(cluster)) {
             return saved;
         }
         return isSameCluster(cluster) ? saved.carryOver(System.currentTimeMillis()) : MemberList.EMPTY;
-    }
-
-    private boolean hasKnownToken(ClusterIdentity cluster) {
-        return cluster.secrets().stream().map(Membership::idOf).anyMatch(listTokenIds::contains);
     }
 
     /**
@@ -203,8 +181,8 @@ public final class Membership {
     /** Switches to the cluster's current tokens. Must be called while the peer channel is closed. */
     synchronized void open(ClusterIdentity cluster) {
         MemberList kept = loadFor(cluster);
-        trusted = keptIn(cluster, trusted);
-        if (!hasKnownToken(cluster) && !list.equals(MemberList.EMPTY)) {
+        trustedSettings = keptIn(cluster, trustedSettings);
+        if (!tokens.includesTokenOf(cluster) && !list.equals(MemberList.EMPTY)) {
             if (isSameCluster(cluster)) {
                 LOG.warn(
                         "Peers: the cluster token has changed; keeping the cluster settings and rebuilding the member list");
@@ -212,14 +190,10 @@ public final class Membership {
                 LOG.warn(
                         "Peers: this host now belongs to a different cluster; discarding the previous members and settings");
             }
-            listTokenIds = Set.of();
         }
         list = kept;
         recordVips(cluster.vips());
-        acceptedTokenIds = cluster.secrets().stream().map(Membership::idOf).collect(Collectors.toSet());
-        listTokenIds =
-                Stream.concat(listTokenIds.stream(), acceptedTokenIds.stream()).collect(Collectors.toSet());
-        retiredTokenIds.removeAll(acceptedTokenIds);
+        tokens = tokens.accepting(cluster);
         fileUpToDate = false;
         peerLists.clear();
         verifiedMembers.clear();
@@ -232,14 +206,12 @@ public final class Membership {
      * @return whether the list was rebuilt
      */
     synchronized boolean rebuildIfTokenRetired() {
-        if (listTokenIds.equals(acceptedTokenIds)) {
+        if (!tokens.hasTokenToRetire()) {
             return false;
         }
-        retiredTokenIds.addAll(listTokenIds);
-        retiredTokenIds.removeAll(acceptedTokenIds);
-        listTokenIds = acceptedTokenIds;
+        tokens = tokens.afterRebuild();
         fileUpToDate = false;
-        trusted = trusted.resetTo(Set.of(), System.currentTimeMillis());
+        trustedSettings = trustedSettings.resetTo(Set.of(), System.currentTimeMillis());
         store(list().resetTo(verifiedMembers, System.currentTimeMillis()));
         LOG.warn(
                 "Peers: the old cluster token was removed, so the member list was reset to: {}",
@@ -257,12 +229,7 @@ public final class Membership {
 
     /** Returns the request that sends this replica to another agent. */
     synchronized PeerRequest.Members toSyncRequest() {
-        return new PeerRequest.Members(list, listTokenIds);
-    }
-
-    /** Returns a hash that identifies a token without revealing it. */
-    private static String idOf(ClusterSecret secret) {
-        return StateDirectory.checksum(HexFormat.of().formatHex(secret.advertisementKey()));
+        return new PeerRequest.Members(list, tokens.written());
     }
 
     /** Updates this host's entry, and advances advertisement signing to the next stage if all members are ready. */
@@ -307,8 +274,7 @@ public final class Membership {
         boolean isCatchingUp = peerLists.isEmpty()
                 && (list().hasMember(from) || !network.seeds().isEmpty());
         peerLists.put(from, remoteList);
-        boolean isTrusted = Collections.disjoint(remoteTokenIds, retiredTokenIds);
-        if (isTrusted) {
+        if (!tokens.hasRetiredAnyOf(remoteTokenIds)) {
             store(list().merge(authority.get().filter(from, remoteList)), /* shouldAnnounce= */ !isCatchingUp);
         } else if (!list().hasMember(from)) {
             // The sender's list was written under a retired token, so only the sender's own entry can be trusted.
@@ -462,7 +428,7 @@ public final class Membership {
         authority.get().requireMayChange(key);
         long now = System.currentTimeMillis();
         if (key.isManagerOnly()) {
-            trusted = trusted.set(key, value, network.localName(), now);
+            trustedSettings = trustedSettings.set(key, value, network.localName(), now);
             fileUpToDate = false;
         }
         store(list().set(key, value, network.localName(), now));
@@ -471,9 +437,10 @@ public final class Membership {
 
     /** Sets a default value. Its timestamp is 0, so every {@link #set} on any host overrides it. */
     synchronized void setIfAbsent(SettingKey key, String value) {
-        if (key.isManagerOnly() && trusted.setting(key).isEmpty()) {
-            trusted = trusted.set(key, value, network.localName(), 0);
+        if (key.isManagerOnly() && trustedSettings.setting(key).isEmpty()) {
+            trustedSettings = trustedSettings.set(key, value, network.localName(), 0);
             fileUpToDate = false;
+            // Storing merges the trusted settings into the list, where a newer version takes precedence.
             store(list(), /* shouldAnnounce= */ false);
         } else if (list().setting(key).isEmpty()) {
             store(list().set(key, value, network.localName(), 0), /* shouldAnnounce= */ false);
@@ -504,32 +471,32 @@ public final class Membership {
     /** Saves and publishes a list. If saving fails the list is still used, because VRRP advertisements depend on it. */
     private void store(MemberList candidate, boolean shouldAnnounce) {
         MemberList before = list();
-        MemberList trustedBefore = trusted;
+        MemberList trustedBefore = trustedSettings;
         MemberList next = verifySettings(candidate);
-        if (closed || (fileUpToDate && next.equals(before) && trusted.equals(trustedBefore))) {
+        if (closed || (fileUpToDate && next.equals(before) && trustedSettings.equals(trustedBefore))) {
             return;
         }
         logChanges(before, next);
         fileUpToDate =
-                stateDirectory.get().trySave(FILE, new SavedState(listTokenIds, retiredTokenIds, vips, next, trusted));
+                stateDirectory.get().trySave(FILE, new SavedState(tokens.written(), tokens.retired(), vips, next, trustedSettings));
         list = next;
         listener.accept(new Change(before, next, shouldAnnounce, runningAgents()));
     }
 
     /**
-     * Replaces the settings that this host does not accept with the {@link #trusted} ones, and updates those. This runs
-     * every few seconds, so a promoted worker drops what it could not check before, and a manager signs its settings
-     * again after the join token was rotated.
+     * Returns the list with only those settings that this host accepts, and brings {@link #trustedSettings} up to date.
+     * This runs every few seconds, so a promoted worker drops what it could not check before, and a manager signs its
+     * settings again after the join token was rotated.
      */
     private MemberList verifySettings(MemberList candidate) {
         SettingAuthority current = authority.get();
-        trusted = trusted.withSettings(
-                trusted.settings().stream().map(current::sign).toList());
-        MemberList verified = candidate.filterSettings(current::accepts).merge(trusted);
-        if (current.tokens().isPresent()) {
-            trusted = trusted.withSettings(verified.settings())
-                    .filterSettings(setting -> setting.key().isManagerOnly());
-        }
+        MemberList signed = trustedSettings.withSettings(trustedSettings.settings().stream().map(current::sign).toList());
+        MemberList verified = candidate.filterSettings(current::accepts).merge(signed);
+        // A host without the join token accepts some settings unchecked, and must never sign those later.
+        boolean canCheckSignatures = current.tokens().isPresent();
+        trustedSettings = canCheckSignatures
+                ? signed.withSettings(verified.settings()).filterSettings(setting -> setting.key().isManagerOnly())
+                : signed;
         return verified;
     }
 

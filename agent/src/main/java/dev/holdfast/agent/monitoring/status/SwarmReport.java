@@ -72,7 +72,7 @@ public record SwarmReport(
     /**
      * The reasons for refusing an automatic recovery that are not reported under the policy {@code manual}. They
      * concern the witness and the choice of the recovering manager, and an operator who starts the recovery with
-     * {@code holdfast heal now} judges both personally.
+     * {@code holdfast heal now} checks both.
      */
     private static final Set<Reason> REASONS_IRRELEVANT_TO_OPERATOR = Set.of(
             Reason.NO_WITNESS,

@@ -29,7 +29,7 @@ import java.util.function.Consumer;
 
 /**
  * Runs a user's check script or hook with a timeout. Each script gets its own process group, so that its
- * children can be killed with it. As under keepalived, scripts inherit the agent's environment. Stdout is
+ * children can be killed with it. As under keepalived, scripts inherit the agent's environment, apart from {@code PATH} and the agent's own variables. Stdout is
  * discarded, and the end of stderr is kept for the log.
  *
  * <p>A run has three steps: check that the script is safe and build its command line, start the process, and wait for

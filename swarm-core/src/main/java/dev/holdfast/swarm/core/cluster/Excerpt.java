@@ -31,6 +31,12 @@ public final class Excerpt {
         return excerpt;
     }
 
+    /** Returns the items of an excerpt, without the "and N more" that {@link #of} may have appended. */
+    public static List<String> withoutRemainder(List<String> excerpt) {
+        boolean isTruncated = !excerpt.isEmpty() && excerpt.getLast().matches("and \\d+ more");
+        return isTruncated ? excerpt.subList(0, excerpt.size() - 1) : excerpt;
+    }
+
     /** Truncates the texts like {@link #of} and joins them. */
     public static String join(String delimiter, Collection<String> texts) {
         return String.join(delimiter, of(texts));

@@ -14,22 +14,28 @@ import java.util.stream.Stream;
  */
 public record Definition(
         Severity severity, Scope scope, Delay delay, Evidence evidence, Set<Trait> traits, List<Cause> causes) {
-    /** How long a finding must last before it fires, like {@code for} in a Prometheus alerting rule. */
+    /**
+     * How long a finding must last before it fires, like {@code for} in a Prometheus alerting rule. The exact times are
+     * in {@code ProblemTracker}.
+     */
     public enum Delay {
-        /** A short time for an error. Longer for a warning, or if a recent change on a host may explain the error. */
+        /** About 40 s for an error. Two minutes for a warning, or if a recent change on a host may explain the error. */
         USUAL,
         NONE,
-        /** A few seconds, for an error that is never transient, but may be about to turn into a worse one. */
+        /** About 15 s, for an error that is never transient, but may be about to turn into a worse one. */
         SHORT,
-        /** As long as for a warning. */
+        /** Two minutes. */
         LONG,
-        /** None if the cause is firing and too many managers are down for a quorum, and otherwise the usual time. */
+        /** None if the cause is firing and too many managers are down for a quorum, and otherwise {@link #USUAL}. */
         NONE_WITHOUT_MAJORITY,
-        /** None if the cause is firing, and otherwise as long as for a warning. */
+        /** None if the cause is firing, and otherwise {@link #LONG}. */
         LONG_WITHOUT_CAUSE
     }
 
-    /** What must be known before the absence of a finding proves that its problem is over. */
+    /**
+     * What must be true before a problem counts as resolved. A finding also disappears if nobody can measure it any
+     * longer, so choose the constant that describes when its detector is able to run.
+     */
     public enum Evidence {
         /** The reporting host responds, and the state of the Swarm and of the subject is known. */
         SWARM,
@@ -37,7 +43,7 @@ public record Definition(
         REPORTER,
         /** Any manager can list the nodes and tasks, and the subject has been checked. */
         ANY_MANAGER,
-        /** Nothing more than the report itself. */
+        /** No condition, because the finding comes from comparing the hosts, which is always possible. */
         ANY_REPORT,
         /** The Swarm has a leader. */
         LEADER,
@@ -45,12 +51,14 @@ public record Definition(
         DOCKER,
         /** Like {@link #SWARM}, and the subject is not waiting for a restart of Docker. */
         DOCKER_RESTART,
-        /** The subject is not merely rebooting or slow. */
+        /** The subject is a host that answers again, and is not just reported as rebooting or slow instead. */
         HOST_RETURN
     }
 
     /** The properties by which triage, grouping and alerting select findings, like labels in Prometheus. */
     public enum Trait {
+        // What the finding is about
+
         /** Someone must act on this finding itself, so it stays visible under its cause, and keeps its remedy. */
         NEEDS_PERSON,
         /** The subject is a service that is down or degraded. All such faults of one service are one problem. */
@@ -66,6 +74,8 @@ public record Definition(
         /** The finding warns that a failover or a recovery may not work. {@code holdfast check} lists it. */
         THREATENS_REDUNDANCY,
 
+        // When Triage treats it as expected
+
         /** Every forced recovery causes the finding for a while. */
         EXPECTED_IN_RECOVERY,
         /** The finding is expected while its subject is in maintenance mode, is rebooting or has just joined. */
@@ -77,13 +87,15 @@ public record Definition(
         /** An isolated host has this finding about hosts and services that may well be healthy. */
         EXPECTED_IN_ISOLATION,
 
+        // How RootCauses groups it, and how it is announced
+
         /** The finding says more than its cause does, so it stays visible, although without its remedy. */
         SHOWN_UNDER_CAUSE,
         /** The finding gets an alert even as the effect of another one, which otherwise only errors do. */
         ALERTS_UNDER_CAUSE,
         /** The notification is a critical alert, even if the finding has become a warning by then. */
         ALWAYS_CRITICAL,
-        /** The effects of this finding only seem to be what they say, so following their remedies would do harm. */
+        /** The usual remedies of its effects would do harm while this finding exists, so they are hidden. */
         DISTORTS_EFFECTS,
         /** The finding is listed before the others of its severity. */
         LISTED_FIRST,
@@ -98,7 +110,7 @@ public record Definition(
         ALWAYS,
         /** The subject of the cause is the whole Swarm, rather than one host. */
         WHOLE_SWARM,
-        /** Like {@link #WHOLE_SWARM}, for an effect that concerns the whole Swarm or a lost host. */
+        /** Like {@link #WHOLE_SWARM}, for an effect that concerns the whole Swarm, or lists a host in {@code failsOn}. */
         WHOLE_SWARM_OR_HOST,
         /** The subject of the cause is the subject of the effect, or is listed in its {@code failsOn}. */
         SAME_SUBJECT,
@@ -148,7 +160,8 @@ public record Definition(
 
     /** Also changes the default evidence, because a problem of one host does not depend on the Swarm. */
     Definition scope(Scope newScope) {
-        return new Definition(severity, newScope, delay, Evidence.REPORTER, traits, causes);
+        Evidence newEvidence = evidence == Evidence.SWARM ? Evidence.REPORTER : evidence;
+        return new Definition(severity, newScope, delay, newEvidence, traits, causes);
     }
 
     Definition delay(Delay newDelay) {

@@ -127,13 +127,14 @@ public record Finding(
         return new Finding(code, severity, subject, values, names, host, marks, effects);
     }
 
-    /** Returns a copy that says whether its service is completely down, as opposed to degraded. */
+    /** Marks the finding as an {@link Mark#OUTAGE} if its service is completely down. */
     public Finding withOutage(boolean servesNobody) {
         return servesNobody ? marked(Mark.OUTAGE) : this;
     }
 
     /** Returns a copy with the given severity, unless that is higher than the current one. */
     public Finding withSeverity(Severity limit) {
+        // Severities are declared from the most severe to the least.
         Severity lower = limit.compareTo(severity) > 0 ? limit : severity;
         return new Finding(code, lower, subject, values, failsOn, host, marks, effects);
     }
@@ -276,6 +277,7 @@ public record Finding(
      */
     public List<String> remedyForNotification() {
         List<String> steps = remedy();
+        // A single step cannot be interrupted halfway, so it is safe to send as it is.
         return steps.size() > 1 ? summarizeProcedure().orElse(steps) : steps;
     }
 

@@ -21,8 +21,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Turns the failed checks of {@link ServiceHealth} into {@link Finding}s, merging the failures of the same kind
- * for each node or service. Also includes {@link HostModePorts} and {@link SubnetOverlap}.
+ * Turns the <em>faults</em> of {@link ServiceHealth} into {@link Finding}s, merging those of the same kind for each node
+ * or service. A fault is any check that has not passed, including one without a result yet, which becomes a note. The
+ * result also includes the findings of {@link HostModePorts} and {@link SubnetOverlap}.
  */
 public final class ServiceFindings {
 
@@ -94,6 +95,8 @@ public final class ServiceFindings {
     private static Finding withFailingConnections(Finding finding, List<CheckResult> faults, World world) {
         List<String> hosts = hostsOf(faults, world);
         long readyNodes = world.nodes().stream().filter(SwarmNode::isReady).count();
+        // Only the probes of published ports have a node, and only they show that clients are affected.
+        boolean failsAtPublishedPort = faults.stream().anyMatch(fault -> fault.nodeId().isPresent());
         return finding.with("hosts", hosts)
                 .with("everywhere", hosts.size() > 1 && hosts.size() == readyNodes)
                 .with(
@@ -101,7 +104,7 @@ public final class ServiceFindings {
                         faults.stream().anyMatch(fault -> fault.kind() == CheckResult.Kind.SERVICE_NAME))
                 .with("noReply", faults.stream().anyMatch(fault -> fault.kind() == CheckResult.Kind.FORWARDING))
                 .failingOn(findHostsOnPath(finding.subject(), faults, world))
-                .withOutage(faults.stream().anyMatch(fault -> fault.nodeId().isPresent())
+                .withOutage(failsAtPublishedPort
                         && !PortCheck.answersAnywhere(finding.subject(), world));
     }
 
@@ -124,6 +127,7 @@ public final class ServiceFindings {
     }
 
     private static List<SwarmTask> tasksOf(SwarmService service, World world) {
+        // The service comes from the workload, so the workload is known.
         return world.workloadWithHealth().orElseThrow().tasks().stream()
                 .filter(task -> task.serviceId().equals(service.id()))
                 .toList();
@@ -157,11 +161,13 @@ public final class ServiceFindings {
     private static List<String> findResponsibleHosts(String name, List<CheckResult> faults, World world) {
         List<String> withoutChains = namesOf(
                 failedTasks(name, world).filter(SwarmTask::lacksFirewallChain).map(SwarmTask::nodeId), world);
-        Optional<TaskMap.Service> service = world.persistentState().taskMap().findService(name);
-        if (!withoutChains.isEmpty()
-                || service.isEmpty()
-                || faults.stream().anyMatch(fault -> fault.kind() == CheckResult.Kind.CRASH_LOOP)) {
+        if (!withoutChains.isEmpty()) {
             return withoutChains;
+        }
+        // The task map knows on which nodes the service's constraints allow it to run.
+        Optional<TaskMap.Service> service = world.persistentState().taskMap().findService(name);
+        if (service.isEmpty() || faults.stream().anyMatch(fault -> fault.kind() == CheckResult.Kind.CRASH_LOOP)) {
+            return List.of();
         }
         List<SwarmNode> allowed = world.nodes().stream()
                 .filter(node -> service.get().isAllowedOn(node.id()))
@@ -187,7 +193,7 @@ public final class ServiceFindings {
             // If a host-mode port also fails on a healthy host, the fault lies with the service and not with the hosts.
             List<CheckResult> hostFaults = ServiceHealth.of(world).stream()
                     .flatMap(health -> health.faults().stream())
-                    .filter(fault -> fault.service().isEmpty() || fault.kind() == CheckResult.Kind.RULES)
+                    .filter(ServiceFindings::isFaultOfHost)
                     .toList();
             return hostsOf(hostFaults, world).containsAll(failing) ? failing : List.of();
         }
@@ -202,6 +208,11 @@ public final class ServiceFindings {
                 .filter(SwarmTask::mayRun)
                 .map(SwarmTask::nodeId);
         return namesOf(Stream.concat(faults.stream().map(CheckResult::nodeId), withTasks), world);
+    }
+
+    /** Missing firewall rules are found by probing a service's port, but they affect the whole host. */
+    private static boolean isFaultOfHost(CheckResult fault) {
+        return fault.service().isEmpty() || fault.kind() == CheckResult.Kind.RULES;
     }
 
     private static Finding withMissingTasks(Finding finding, List<CheckResult> faults, World world) {
@@ -235,22 +246,23 @@ public final class ServiceFindings {
     private static Key keyOf(CheckResult fault, SwarmSnapshot snapshot, World world, String thisHost) {
         String host =
                 fault.nodeId().flatMap(snapshot::node).map(SwarmNode::name).orElse(thisHost);
-        String service = fault.service().orElse(thisHost);
+        // The subject of the findings about a service. A check that names none concerns this host.
+        String subject = fault.service().orElse(thisHost);
         if (fault.state() == CheckResult.State.NOT_KNOWN_YET) {
             return fault.service().isPresent()
-                    ? new Key(FindingCode.SERVICE_STARTING, service)
+                    ? new Key(FindingCode.SERVICE_STARTING, subject)
                     : new Key(FindingCode.CHECK_PENDING, fault.nodeId().isPresent() ? host : Finding.SWARM);
         }
         return switch (fault.kind()) {
             case LIST -> new Key(FindingCode.SERVICE_DEGRADED, Finding.SWARM);
             case NODE -> new Key(FindingCode.NODE_DOWN, host);
-            case UNUSED_PORT -> new Key(FindingCode.PORT_UNUSED, service);
+            case UNUSED_PORT -> new Key(FindingCode.PORT_UNUSED, subject);
             case TASKS, CRASH_LOOP, PORT_WITHOUT_TASK ->
-                new Key(runsAsJob(service, world) ? FindingCode.JOB_FAILED : FindingCode.SERVICE_DEGRADED, service);
+                new Key(runsAsJob(subject, world) ? FindingCode.JOB_FAILED : FindingCode.SERVICE_DEGRADED, subject);
             case NETWORK, OVERLAY -> new Key(FindingCode.OVERLAY_BROKEN, host);
             case RULES -> new Key(FindingCode.DOCKER_RULES_MISSING, host);
             case PACKETS -> new Key(FindingCode.OVERLAY_PACKETS_LOST, host);
-            case PORT, FORWARDING, CONTAINER, SERVICE_NAME -> new Key(FindingCode.SERVICE_UNREACHABLE, service);
+            case PORT, FORWARDING, CONTAINER, SERVICE_NAME -> new Key(FindingCode.SERVICE_UNREACHABLE, subject);
         };
     }
 }

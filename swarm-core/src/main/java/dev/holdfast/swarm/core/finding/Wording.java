@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.finding;
 
+import dev.holdfast.swarm.core.cluster.Excerpt;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -13,13 +14,22 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * The text of a catalog entry, and the only place where the values of a {@link Finding} are turned into text.
+ * The text of a catalog entry, into which the values of a {@link Finding} are filled. For example:
+ *
+ * <pre>
+ * title: {subject} cannot reach {hosts|and}
+ * detail if since: The last reply arrived at {since}.
+ * step each hosts: ping {hosts}
+ * </pre>
+ *
+ * With the subject cube01, the hosts cube02 and cube03, and no value for {@code since}, this yields the title "cube01
+ * cannot reach cube02 and cube03", no detail, and one ping command for each of the two hosts.
  *
  * <p>Each line of an entry has the form {@code PART: TEXT}, where the part is one of {@link Part}. Before the colon,
  * {@code if NAME} or {@code unless NAME} makes the line depend on whether the finding has that value, and
  * {@code each NAME} repeats the line for each item of that list, together with the corresponding items of other lists.
- * The line {@code when NAME:} begins a variant for findings that have that value. The first such variant replaces the
- * parts that it mentions.
+ * The line {@code when NAME:} begins a variant for findings that have that value. Only the first variant that applies is
+ * used. It replaces the parts that it mentions, and a part with an empty text removes the default one.
  *
  * <p>The text may contain these placeholders:
  *
@@ -46,9 +56,15 @@ final class Wording {
         RESOLVED
     }
 
-    private static final Pattern LINE = Pattern.compile("(\\w+)(?: (if|unless|each) (\\w+))?: ?(.*)");
+    private static final String DEFAULT_VARIANT = "";
+
+    private static final Pattern LINE = Pattern.compile("(?<part>\\w+)(?: (?<keyword>if|unless|each) (?<name>\\w+))?: ?(?<text>.*)");
     private static final Pattern VARIANT = Pattern.compile("when (\\w+):");
-    private static final Pattern PLACEHOLDER = Pattern.compile("( ?)\\{(?:(--[\\w-]+) )?(\\w+)(?:\\|([^}]+))?}");
+
+    /** This includes the preceding space, which must disappear together with an option that has no items. */
+    private static final Pattern PLACEHOLDER = Pattern.compile("(?<space> ?)\\{(?:(?<option>--[\\w-]+) )?(?<name>\\w+)(?:\\|(?<style>[^}]+))?}");
+
+    private static final Pattern NUMBER_OTHER_THAN_ONE = Pattern.compile("[02-9]|\\d{2,}");
 
     /** A word that means nothing to a shell, and that no program mistakes for an option. */
     private static final Pattern PLAIN_WORD = Pattern.compile("[\\w/][\\w/.:,=@%+-]{0,254}");
@@ -64,7 +80,7 @@ final class Wording {
 
     private static final int MAX_LINE_LENGTH = 3_000;
 
-    /** One line of an entry. The variant is empty for the default wording, and the keyword for an unconditional line. */
+    /** One line of an entry. The keyword and its name are empty if the line has no condition. */
     private record Line(String variant, Part part, String keyword, String name, String text) {}
 
     private final List<Line> lines = new ArrayList<>();
@@ -75,15 +91,15 @@ final class Wording {
      * @throws IllegalArgumentException if a line is malformed
      */
     Wording(String entry) {
-        String variant = "";
+        String variant = DEFAULT_VARIANT;
         for (String text : entry.lines().filter(line -> !line.isBlank()).toList()) {
             Matcher header = VARIANT.matcher(text);
             Matcher line = LINE.matcher(text);
             if (header.matches()) {
                 variant = header.group(1);
             } else if (line.matches()) {
-                Part part = Part.valueOf(line.group(1).toUpperCase(Locale.ROOT));
-                lines.add(new Line(variant, part, group(line, 2), group(line, 3), line.group(4)));
+                Part part = Part.valueOf(line.group("part").toUpperCase(Locale.ROOT));
+                lines.add(new Line(variant, part, group(line, "keyword"), group(line, "name"), line.group("text")));
             } else {
                 throw new IllegalArgumentException("expected 'PART [if|unless|each NAME]: TEXT', but found: " + text);
             }
@@ -92,13 +108,14 @@ final class Wording {
 
     /** Returns the lines of one part. {@code values} returns the items of a value, or none if it is missing. */
     List<String> render(Part part, Function<String, List<String>> values) {
-        String chosen = lines.stream()
+        String variant = lines.stream()
                 .map(Line::variant)
-                .filter(variant -> !values.apply(variant).isEmpty())
+                .filter(name -> !values.apply(name).isEmpty())
                 .findFirst()
-                .filter(variant -> !linesOf(variant, part).isEmpty())
-                .orElse("");
-        return linesOf(chosen, part).stream()
+                .orElse(DEFAULT_VARIANT);
+        List<Line> ofVariant = linesOf(variant, part);
+        List<Line> chosen = ofVariant.isEmpty() ? linesOf(DEFAULT_VARIANT, part) : ofVariant;
+        return chosen.stream()
                 .flatMap(line -> expand(line, values))
                 .filter(text -> !text.isEmpty())
                 .limit(MAX_LINES)
@@ -113,7 +130,7 @@ final class Wording {
     }
 
     private static Stream<String> expand(Line line, Function<String, List<String>> values) {
-        int count = values.apply(line.name()).size();
+        int count = Excerpt.withoutRemainder(values.apply(line.name())).size();
         return switch (line.keyword()) {
             case "each" ->
                 IntStream.range(0, count).mapToObj(index -> fill(line, name -> itemAt(index, values.apply(name))));
@@ -123,21 +140,22 @@ final class Wording {
         };
     }
 
+    /** Returns one item of a list. A value with fewer items, such as the subject, is the same in every repetition. */
     private static List<String> itemAt(int index, List<String> items) {
         return index < items.size() ? List.of(items.get(index)) : items;
     }
 
     private static String fill(Line line, Function<String, List<String>> values) {
         return PLACEHOLDER.matcher(line.text()).replaceAll(placeholder -> {
-            String name = placeholder.group(3);
+            String name = placeholder.group("name");
             boolean mayBePasted = line.part() == Part.STEP || line.part() == Part.SUMMARY;
-            List<String> items = values.apply(name).stream()
-                    .map(item -> mayBePasted && !TRUSTED.contains(name) ? forShell(item, name) : item)
-                    .toList();
-            String option = group(placeholder, 2);
+            List<String> items = mayBePasted && !TRUSTED.contains(name)
+                    ? Excerpt.withoutRemainder(values.apply(name)).stream().map(item -> forShell(item, name)).toList()
+                    : values.apply(name);
+            String option = group(placeholder, "option");
             return Matcher.quoteReplacement(
                     option.isEmpty()
-                            ? placeholder.group(1) + format(items, name, group(placeholder, 4))
+                            ? placeholder.group("space") + format(items, name, group(placeholder, "style"))
                             : items.stream()
                                     .map(item -> " " + option + " " + item)
                                     .collect(Collectors.joining()));
@@ -163,13 +181,15 @@ final class Wording {
     private static String format(List<String> items, String name, String style) {
         int slash = style.indexOf('/');
         if (slash >= 0) {
-            boolean isOne = items.size() == 1 && !items.getFirst().matches("[02-9]|\\d{2,}");
+            boolean isOne = items.size() == 1 && !NUMBER_OTHER_THAN_ONE.matcher(items.getFirst()).matches();
             return isOne ? style.substring(0, slash) : style.substring(slash + 1);
         }
         if (items.size() < 2) {
             return items.isEmpty() ? asPlaceholder(name) : items.getFirst();
         }
-        return switch (style) {
+        // A truncated list already ends with "and N more".
+        boolean isTruncated = Excerpt.withoutRemainder(items).size() < items.size();
+        return switch (isTruncated && style.matches("and|or") ? "" : style) {
             case "" -> String.join(", ", items);
             case "and", "or" ->
                 String.join(", ", items.subList(0, items.size() - 1)) + " " + style + " " + items.getLast();
@@ -177,7 +197,7 @@ final class Wording {
         };
     }
 
-    private static String group(MatchResult match, int index) {
-        return Optional.ofNullable(match.group(index)).orElse("");
+    private static String group(MatchResult match, String name) {
+        return Optional.ofNullable(match.group(name)).orElse("");
     }
 }

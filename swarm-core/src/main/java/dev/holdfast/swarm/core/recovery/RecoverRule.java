@@ -41,11 +41,11 @@ public final class RecoverRule implements Rule {
         }
         // The steps need a leader. The exception is a stuck daemon: the forced recovery has stopped its Swarm node
         // without starting a new one, so it gets no leader until it restarts.
-        if (!world.hasLeader() && !recovery.isStuck()) {
+        if (!world.hasLeader() && !recovery.hasLeftNodeStopped()) {
             return Plan.nothingToDo();
         }
         // The phase depends on whether the daemon has already restarted.
-        if (!recovery.knowsDaemon()) {
+        if (!recovery.hasInspectedDaemon()) {
             return new Plan.Wait(Reason.STALE_EVIDENCE, world.now());
         }
         return switch (recovery.phase()) {

@@ -87,12 +87,12 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
     /**
      * Returns the recovery that follows this node's last forced recovery. Returns empty if that is too old, if it is
      * not known to have taken effect, or if the node has left the Swarm since. A failed attempt still counts if it has
-     * left Docker {@linkplain #isStuck stuck}, because Docker then needs the restart too.
+     * left Docker {@linkplain #hasLeftNodeStopped stuck}, because Docker then needs the restart too.
      */
     public static Optional<Recovery> of(World world) {
         return afterLastForce(world)
                 .filter(Recovery::isOpen)
-                .filter(recovery -> recovery.forceEntry.succeeded() || recovery.isStuck());
+                .filter(recovery -> recovery.forceEntry.succeeded() || recovery.hasLeftNodeStopped());
     }
 
     /**
@@ -159,7 +159,7 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
     }
 
     /** Returns whether the daemon has been inspected. Only then is it known whether Docker has already restarted. */
-    boolean knowsDaemon() {
+    boolean hasInspectedDaemon() {
         return world.successfulResult(new Query.InspectDaemon()).isPresent();
     }
 
@@ -167,7 +167,7 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
      * Returns whether the forced recovery stopped the Swarm node without starting a new one, which only a restart
      * repairs.
      */
-    boolean isStuck() {
+    boolean hasLeftNodeStopped() {
         return world.docker().snapshot().filter(SwarmSnapshot::isStuck).isPresent();
     }
 

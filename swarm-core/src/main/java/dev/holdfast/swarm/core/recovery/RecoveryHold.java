@@ -25,10 +25,10 @@ final class RecoveryHold {
             return Optional.empty();
         }
         // If Docker has already restarted, the recovery needs fewer holds.
-        if (recovery.knowsDaemon() && recovery.needsDrain(node)) {
+        if (recovery.hasInspectedDaemon() && recovery.needsDrain(node)) {
             return Optional.of(Hold.drain(HoldReason.RECOVERING));
         }
-        if (recovery.knowsDaemon() && recovery.needsPause(node)) {
+        if (recovery.hasInspectedDaemon() && recovery.needsPause(node)) {
             return Optional.of(Hold.pause(HoldReason.RECOVERING));
         }
         return findUntilRestart(node, recovery, world)

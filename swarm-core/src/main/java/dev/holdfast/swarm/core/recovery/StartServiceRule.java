@@ -22,7 +22,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Starts services again whose tasks Holdfast stopped during a recovery, if their restart policy keeps Swarm from
+ * Restarts services whose tasks Holdfast stopped during a recovery, if their restart policy keeps Swarm from
  * replacing those tasks. {@link StoppedTasks} finds them.
  *
  * <p>The rule also restarts a service whose DNS name no longer resolves to any of its tasks (an <em>unbound</em>

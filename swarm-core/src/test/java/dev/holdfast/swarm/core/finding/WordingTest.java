@@ -105,6 +105,15 @@ class WordingTest {
     }
 
     @Test
+    void doesNotTreatTheEndOfATruncatedListAsAnItem() {
+        Map<String, List<String>> values = Map.of("hosts", List.of("a", "b", "and 3 more"));
+
+        assertThat(render("title: {hosts|and} are down", Part.TITLE, values))
+                .containsExactly("a, b, and 3 more are down");
+        assertThat(render("step each hosts: ping {hosts}", Part.STEP, values)).containsExactly("ping a", "ping b");
+    }
+
+    @Test
     void rejectsMalformedLine() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> new Wording("title when x: y"))

@@ -1,5 +1,6 @@
 package dev.holdfast.vrrp.engine.host;
 
+import java.util.Optional;
 import dev.holdfast.vrrp.engine.ffi.Errno;
 import dev.holdfast.vrrp.engine.netlink.AddressRequest;
 import dev.holdfast.vrrp.engine.netlink.HostAddress;
@@ -16,6 +17,9 @@ import java.util.function.IntConsumer;
 /**
  * Adds, renews and removes addresses in the kernel for a {@link VipKeeper}. Its methods are idempotent, because they
  * compare the desired addresses with the actual ones and only apply the difference.
+ *
+ * <p>The actual addresses come from the cache in {@link HostNetwork}. This class records each of its changes there at
+ * once, because the kernel's event only arrives later, and the next call must not repeat the change.
  */
 public final class AddressInstaller {
     /** The operations on the kernel's address table. Each result is 0 or -errno. */
@@ -67,12 +71,17 @@ public final class AddressInstaller {
         }
     }
 
+    /** The lifetime of an address that never expires. */
+    private static final int UNLIMITED_LIFETIME = 0;
+
+    /** The netlink port ID, or the protocol of an address, if it is not known who made a change. */
+    private static final int UNKNOWN_ORIGIN = 0;
+
     private static final Outcome NOTHING = new Outcome(List.of(), List.of(), List.of());
 
     private final HostNetwork network;
     private final AddressTable table;
 
-    /** Reads addresses from {@code network} and changes them through {@code table}. */
     public AddressInstaller(HostNetwork network, AddressTable table) {
         this.network = network;
         this.table = table;
@@ -84,7 +93,7 @@ public final class AddressInstaller {
      */
     Outcome acquire(Devices devices, List<VipAddress> addresses, int lifetimeSeconds) {
         List<VipAddress> missing = addresses.stream()
-                .filter(vip -> !network.uses(devices.ifindexOf(vip), vip.address()))
+                .filter(vip -> !network.hasUsable(devices.ifindexOf(vip), vip.address()))
                 .toList();
         if (missing.isEmpty()) {
             return NOTHING;
@@ -96,31 +105,43 @@ public final class AddressInstaller {
                 outcome.failed().add(new Failure(vip, Change.ADD, -Errno.ENODEV.number()));
                 continue;
             }
-            HostAddress dadFailed =
-                    network.find(ifindex, vip.address()).stream().findFirst().orElse(null);
-            if (dadFailed != null) {
-                table.remove(ifindex, dadFailed.address(), dadFailed.prefixLength());
-                network.accept(new NetlinkMessage.AddressGone(dadFailed, 0));
-            }
-            AddressRequest request = dadFailed == null || dadFailed.isManaged()
-                    ? request(entryFor(ifindex, vip), vip, lifetimeSeconds)
-                    : AddressRequest.of(withoutDad(dadFailed), 0);
+            AddressRequest request = removeUnusableEntry(ifindex, vip)
+                    // If the address was the host's own, it is restored as such, and so must not expire.
+                    .filter(removed -> !removed.isManaged())
+                    .map(own -> AddressRequest.of(withoutDad(own), UNLIMITED_LIFETIME))
+                    .orElseGet(() -> request(entryFor(ifindex, vip), vip, lifetimeSeconds));
             HostAddress entry = request.entry();
             int result = table.add(request);
             if (result == 0) {
-                network.accept(new NetlinkMessage.NewAddress(entry));
-            } else if (Errno.EEXIST.is(result) && !network.has(ifindex, vip.address())) {
-                // Another program added it first. A kernel event will show who owns it.
-                network.accept(new NetlinkMessage.NewAddress(new HostAddress(
-                        ifindex, entry.address(), entry.prefixLength(), entry.flags(), entry.scope(), 0)));
-            }
-            if (result == 0) {
+                recordAdded(entry);
                 outcome.added().add(vip);
             } else if (!Errno.EEXIST.is(result)) {
                 outcome.failed().add(new Failure(vip, Change.ADD, result));
+            } else if (!network.has(ifindex, vip.address())) {
+                // Another program added it first. A kernel event will show who owns it.
+                recordAdded(new HostAddress(
+                        ifindex, entry.address(), entry.prefixLength(), entry.flags(), entry.scope(), UNKNOWN_ORIGIN));
             }
         }
         return outcome;
+    }
+
+    /** Removes and returns the entry of a VIP that has no usable one, which has failed duplicate address detection. */
+    private Optional<HostAddress> removeUnusableEntry(int ifindex, VipAddress vip) {
+        Optional<HostAddress> unusable = network.find(ifindex, vip.address()).stream().findFirst();
+        unusable.ifPresent(entry -> {
+            table.remove(ifindex, entry.address(), entry.prefixLength());
+            recordRemoved(entry);
+        });
+        return unusable;
+    }
+
+    private void recordAdded(HostAddress entry) {
+        network.accept(new NetlinkMessage.NewAddress(entry));
+    }
+
+    private void recordRemoved(HostAddress entry) {
+        network.accept(new NetlinkMessage.AddressGone(entry, UNKNOWN_ORIGIN));
     }
 
     /**
@@ -165,15 +186,16 @@ public final class AddressInstaller {
         for (VipAddress vip : present) {
             int ifindex = devices.ifindexOf(vip);
             // It is normal for a separate device or a macvlan to have no addresses besides VIPs.
-            boolean elsewhere = vip.options().device().isPresent() || network.isVirtualMac(ifindex);
+            boolean needsOwnAddress = vip.options().device().isEmpty() && !network.isVirtualMac(ifindex);
             for (HostAddress entry : network.find(ifindex, vip.address())) {
-                if (!entry.isManaged() && (owner || (!elsewhere && isOnlyHostAddress(entry)))) {
+                boolean hostDependsOnIt = owner || (needsOwnAddress && isOnlyHostAddress(entry));
+                if (!entry.isManaged() && hostDependsOnIt) {
                     continue;
                 }
                 int result = table.remove(entry.ifindex(), entry.address(), entry.prefixLength());
                 boolean gone = result == 0 || Errno.EADDRNOTAVAIL.is(result) || Errno.ENODEV.is(result);
                 if (gone) {
-                    network.accept(new NetlinkMessage.AddressGone(entry, 0));
+recordRemoved(entry);
                 } else {
                     outcome.failed().add(new Failure(vip, Change.REMOVE, result));
                 }

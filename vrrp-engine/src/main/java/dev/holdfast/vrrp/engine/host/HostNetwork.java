@@ -165,7 +165,7 @@ public final class HostNetwork {
     }
 
     /** Returns whether an interface has the address, and it has not failed duplicate address detection. */
-    boolean uses(int ifindex, IpAddress address) {
+    boolean hasUsable(int ifindex, IpAddress address) {
         return find(ifindex, address).stream().anyMatch(entry -> !entry.isDadFailed());
     }
 

@@ -8,12 +8,20 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Listens for claims to those VIPs of an instance that are assigned to other interfaces than the instance's own. */
+/**
+ * Listens for claims to those VIPs of an instance that are assigned to an interface other than the instance's own. A
+ * <em>claim</em> is an ARP packet or a neighbor advertisement in which another host says that it has the VIP. The
+ * instance uses claims to detect address conflicts, and to see that its successor has announced the VIPs.
+ */
 public final class OtherInterfaceClaims {
     private final NeighborServices services;
     private final ClaimReceiver instance;
+
+    /** The dispatcher that owns the sockets on each of the other interfaces, by interface name. */
     private final Map<String, AddressClaimDispatcher> dispatchers = new HashMap<>();
-    private @Nullable InstanceSpec seen;
+
+    /** The spec from which the interfaces were last chosen. */
+    private @Nullable InstanceSpec appliedSpec;
 
     /** Starts without open sockets. */
     public OtherInterfaceClaims(NeighborServices services, ClaimReceiver instance) {
@@ -22,9 +30,10 @@ public final class OtherInterfaceClaims {
     }
 
     /** Opens or closes sockets to match the spec and the current links. */
-    public void updateLink(InstanceSpec spec) {
-        if (!spec.equals(seen)) {
-            seen = spec;
+    public void reconcile(InstanceSpec spec) {
+        if (!spec.equals(appliedSpec)) {
+            appliedSpec = spec;
+            // The instance's VIPs only change together with its spec, which also names the interface to watch for each.
             Set<String> wanted = instance.addresses().stream()
                     .map(spec::conflictDeviceOf)
                     .filter(device -> !device.equals(spec.interfaceName()))
@@ -55,6 +64,6 @@ public final class OtherInterfaceClaims {
     public void close() {
         dispatchers.values().forEach(AddressClaimDispatcher::close);
         dispatchers.clear();
-        seen = null;
+        appliedSpec = null;
     }
 }
