@@ -434,7 +434,7 @@ class AgentTest {
         engine.get().enter("VI_1", VrrpState.BACKUP, TransitionReason.MASTER_DOWN);
         engine.get().enter("VI_1", VrrpState.MASTER, TransitionReason.MASTER_DOWN);
 
-        await().until(() -> fetchStatus().toString().contains("[script-not-run]"));
+        await().until(() -> fetchStatus().toString().contains("Holdfast handles quorum recovery itself"));
         assertThat(readOrEmpty(hookMarker)).isEqualTo("\n");
     }
 

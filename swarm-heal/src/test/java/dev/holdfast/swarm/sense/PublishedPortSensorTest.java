@@ -49,7 +49,8 @@ class PublishedPortSensorTest {
         fixture.stubs.put("endsAtPlaceholder", arguments -> arguments[1]);
 
         var results = sensor(_ -> true)
-                .probeForVipRanking(new Query.ProbePublishedPorts(List.of(), List.of(OWN), /* meshPorts= */ List.of(443)));
+                .probeForVipRanking(
+                        new Query.ProbePublishedPorts(List.of(), List.of(OWN), /* meshPorts= */ List.of(443)));
 
         assertThat(results).containsExactly(new PortProbeResult(OWN.address(), Map.of(443, PortOutcome.PLACEHOLDER)));
     }

@@ -2,7 +2,6 @@ package dev.holdfast.agent.cluster.peers;
 
 import dev.holdfast.agent.runtime.ControlException;
 import dev.holdfast.config.HoldfastConfig.PeersConfig;
-import dev.holdfast.peer.ClusterSecret;
 import dev.holdfast.peer.PeerRefusal;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.peer.ClusterSetting;
@@ -16,7 +15,6 @@ import java.net.InetAddress;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashSet;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -477,8 +475,9 @@ public final class Membership {
             return;
         }
         logChanges(before, next);
-        fileUpToDate =
-                stateDirectory.get().trySave(FILE, new SavedState(tokens.written(), tokens.retired(), vips, next, trustedSettings));
+        fileUpToDate = stateDirectory
+                .get()
+                .trySave(FILE, new SavedState(tokens.written(), tokens.retired(), vips, next, trustedSettings));
         list = next;
         listener.accept(new Change(before, next, shouldAnnounce, runningAgents()));
     }
@@ -490,12 +489,14 @@ public final class Membership {
      */
     private MemberList verifySettings(MemberList candidate) {
         SettingAuthority current = authority.get();
-        MemberList signed = trustedSettings.withSettings(trustedSettings.settings().stream().map(current::sign).toList());
+        MemberList signed = trustedSettings.withSettings(
+                trustedSettings.settings().stream().map(current::sign).toList());
         MemberList verified = candidate.filterSettings(current::accepts).merge(signed);
         // A host without the join token accepts some settings unchecked, and must never sign those later.
         boolean canCheckSignatures = current.tokens().isPresent();
         trustedSettings = canCheckSignatures
-                ? signed.withSettings(verified.settings()).filterSettings(setting -> setting.key().isManagerOnly())
+                ? signed.withSettings(verified.settings())
+                        .filterSettings(setting -> setting.key().isManagerOnly())
                 : signed;
         return verified;
     }

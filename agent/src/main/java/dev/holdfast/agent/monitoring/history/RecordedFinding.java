@@ -27,7 +27,8 @@ record RecordedFinding(String code, String subject, Map<String, Object> values, 
         Map<String, Object> kept = new TreeMap<>();
         values.entrySet().stream()
                 .sorted(Comparator.comparingInt(value -> String.valueOf(value).length()))
-                .takeWhile(value -> kept.toString().length() + String.valueOf(value).length() <= MAX_VALUES_LENGTH)
+                .takeWhile(value ->
+                        kept.toString().length() + String.valueOf(value).length() <= MAX_VALUES_LENGTH)
                 .forEach(value -> kept.put(value.getKey(), value.getValue()));
         values = Collections.unmodifiableMap(kept);
     }

@@ -74,6 +74,9 @@ public final class ClusterFindings {
     private void addReported(Agent agent) {
         agent.status().stream()
                 .flatMap(status -> status.problems().stream())
+                // No agent reports doctor's findings, whose remedies would let a compromised host suggest harmful
+                // commands.
+                .filter(finding -> finding.code().scope() != FindingCode.Scope.DOCTOR)
                 // Many notes, such as one for each starting service, must not crowd out an error.
                 .sorted(Comparator.comparing(Finding::severity))
                 .limit(MAX_PER_HOST)

@@ -185,7 +185,7 @@ public final class ScriptRunner {
                 mayForce ? Optional.empty() : ScriptAnalysis.of(command).findForce();
         if (forceLocation.isPresent()) {
             throw new UnsafeException("not run: " + forceLocation.get()
-                    + " forces a new Swarm cluster, but Holdfast handles quorum recovery itself [script-not-run]");
+                    + " forces a new Swarm cluster, but Holdfast handles quorum recovery itself");
         }
         User runAs = resolveUser(user);
         // Anyone who can modify a script that runs as root can become root, so check who has write access.

@@ -52,7 +52,7 @@ public final class HostCommands {
                 rewriteRule(PROGRAM + " (init|join|import|check)\\b", runOnce + " holdfast $1"),
                 rewriteRule(
                         PROGRAM
-                                + " (address|alerts|doctor|dropped|forget|get|handover|heal|history|maintenance|pin|reload"
+                                + " (address|alerts|doctor|forget|get|handover|heal|history|maintenance|pin|reload"
                                 + "|set|sign|status|token|whatif|--help)\\b",
                         "exec -it holdfast holdfast $1"));
     }

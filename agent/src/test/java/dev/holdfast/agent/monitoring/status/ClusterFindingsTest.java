@@ -269,6 +269,19 @@ class ClusterFindingsTest {
                         "[{\"addresses\": [\"10.0.0.70\", \"10.0.0.71\"], \"holder\": \"b\", \"next\": \"c\"}]"));
     }
 
+    @Test
+    void ignoresFindingsThatOnlyDoctorReports() throws Exception {
+        ObjectNode peer = backup("b", 90);
+        peer.withObject("/status")
+                .putArray("problems")
+                .addObject()
+                .put("code", "kernel-setting")
+                .put("subject", "net.ipv4.ip_forward");
+
+        assertThat(Reports.cluster(cluster(master("a", 100), peer), NOW).problems())
+                .isEmpty();
+    }
+
     /** A compromised peer could otherwise trick an operator into running any command. */
     @Test
     void acceptsNoCommandsFromOtherHosts() throws Exception {

@@ -965,7 +965,7 @@ public enum FindingCode implements LabeledEnum {
 
     /** A script from a keepalived setup forces a new cluster, or still starts, stops or checks for keepalived. */
     SCRIPT_INCOMPATIBLE(error().scope(Scope.HOST), """
-            title: The configuration on {host} has a problem
+            title: A script on {host} does not work with Holdfast
             detail: See {position} ({warning}).
             step: sudo holdfast doctor   # on {host}, to see the details
             step: sudoedit {file} && sudo holdfast reload

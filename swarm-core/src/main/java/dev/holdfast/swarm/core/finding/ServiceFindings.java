@@ -96,7 +96,8 @@ public final class ServiceFindings {
         List<String> hosts = hostsOf(faults, world);
         long readyNodes = world.nodes().stream().filter(SwarmNode::isReady).count();
         // Only the probes of published ports have a node, and only they show that clients are affected.
-        boolean failsAtPublishedPort = faults.stream().anyMatch(fault -> fault.nodeId().isPresent());
+        boolean failsAtPublishedPort =
+                faults.stream().anyMatch(fault -> fault.nodeId().isPresent());
         return finding.with("hosts", hosts)
                 .with("everywhere", hosts.size() > 1 && hosts.size() == readyNodes)
                 .with(
@@ -104,8 +105,7 @@ public final class ServiceFindings {
                         faults.stream().anyMatch(fault -> fault.kind() == CheckResult.Kind.SERVICE_NAME))
                 .with("noReply", faults.stream().anyMatch(fault -> fault.kind() == CheckResult.Kind.FORWARDING))
                 .failingOn(findHostsOnPath(finding.subject(), faults, world))
-                .withOutage(failsAtPublishedPort
-                        && !PortCheck.answersAnywhere(finding.subject(), world));
+                .withOutage(failsAtPublishedPort && !PortCheck.answersAnywhere(finding.subject(), world));
     }
 
     private static List<String> hostsOf(List<CheckResult> faults, World world) {

@@ -58,11 +58,13 @@ final class Wording {
 
     private static final String DEFAULT_VARIANT = "";
 
-    private static final Pattern LINE = Pattern.compile("(?<part>\\w+)(?: (?<keyword>if|unless|each) (?<name>\\w+))?: ?(?<text>.*)");
+    private static final Pattern LINE =
+            Pattern.compile("(?<part>\\w+)(?: (?<keyword>if|unless|each) (?<name>\\w+))?: ?(?<text>.*)");
     private static final Pattern VARIANT = Pattern.compile("when (\\w+):");
 
     /** This includes the preceding space, which must disappear together with an option that has no items. */
-    private static final Pattern PLACEHOLDER = Pattern.compile("(?<space> ?)\\{(?:(?<option>--[\\w-]+) )?(?<name>\\w+)(?:\\|(?<style>[^}]+))?}");
+    private static final Pattern PLACEHOLDER =
+            Pattern.compile("(?<space> ?)\\{(?:(?<option>--[\\w-]+) )?(?<name>\\w+)(?:\\|(?<style>[^}]+))?}");
 
     private static final Pattern NUMBER_OTHER_THAN_ONE = Pattern.compile("[02-9]|\\d{2,}");
 
@@ -150,7 +152,9 @@ final class Wording {
             String name = placeholder.group("name");
             boolean mayBePasted = line.part() == Part.STEP || line.part() == Part.SUMMARY;
             List<String> items = mayBePasted && !TRUSTED.contains(name)
-                    ? Excerpt.withoutRemainder(values.apply(name)).stream().map(item -> forShell(item, name)).toList()
+                    ? Excerpt.withoutRemainder(values.apply(name)).stream()
+                            .map(item -> forShell(item, name))
+                            .toList()
                     : values.apply(name);
             String option = group(placeholder, "option");
             return Matcher.quoteReplacement(
@@ -181,7 +185,8 @@ final class Wording {
     private static String format(List<String> items, String name, String style) {
         int slash = style.indexOf('/');
         if (slash >= 0) {
-            boolean isOne = items.size() == 1 && !NUMBER_OTHER_THAN_ONE.matcher(items.getFirst()).matches();
+            boolean isOne = items.size() == 1
+                    && !NUMBER_OTHER_THAN_ONE.matcher(items.getFirst()).matches();
             return isOne ? style.substring(0, slash) : style.substring(slash + 1);
         }
         if (items.size() < 2) {

@@ -1,6 +1,5 @@
 package dev.holdfast.vrrp.engine.host;
 
-import java.util.Optional;
 import dev.holdfast.vrrp.engine.ffi.Errno;
 import dev.holdfast.vrrp.engine.netlink.AddressRequest;
 import dev.holdfast.vrrp.engine.netlink.HostAddress;
@@ -11,6 +10,7 @@ import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.net.IpFamily;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 
@@ -128,7 +128,8 @@ public final class AddressInstaller {
 
     /** Removes and returns the entry of a VIP that has no usable one, which has failed duplicate address detection. */
     private Optional<HostAddress> removeUnusableEntry(int ifindex, VipAddress vip) {
-        Optional<HostAddress> unusable = network.find(ifindex, vip.address()).stream().findFirst();
+        Optional<HostAddress> unusable =
+                network.find(ifindex, vip.address()).stream().findFirst();
         unusable.ifPresent(entry -> {
             table.remove(ifindex, entry.address(), entry.prefixLength());
             recordRemoved(entry);
@@ -195,7 +196,7 @@ public final class AddressInstaller {
                 int result = table.remove(entry.ifindex(), entry.address(), entry.prefixLength());
                 boolean gone = result == 0 || Errno.EADDRNOTAVAIL.is(result) || Errno.ENODEV.is(result);
                 if (gone) {
-recordRemoved(entry);
+                    recordRemoved(entry);
                 } else {
                     outcome.failed().add(new Failure(vip, Change.REMOVE, result));
                 }

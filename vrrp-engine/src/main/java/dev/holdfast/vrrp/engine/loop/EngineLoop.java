@@ -115,11 +115,11 @@ public final class EngineLoop implements DescriptorWatcher, Timers {
         timersStopped = true;
     }
 
-    /** Runs an event handler, whose failure must not end the loop. */
+    /** Runs an event handler. Even an Error must not end the loop, or keep a timer from being scheduled again. */
     private static void runHandler(Runnable handler) {
         try {
             handler.run();
-        } catch (RuntimeException e) {
+        } catch (Throwable e) {
             LOG.error("An event loop task failed", e);
         }
     }
