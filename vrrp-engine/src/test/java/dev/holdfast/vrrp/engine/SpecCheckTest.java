@@ -25,7 +25,7 @@ class SpecCheckTest {
                 Arguments.of(List.of(spec().priority(0)), "priority must be 1..255"),
                 Arguments.of(List.of(spec().priority(256)), "priority must be 1..255"),
                 Arguments.of(List.of(spec().v3(Duration.ofMillis(5))), "5000000"),
-                Arguments.of(List.of(spec().v3(Duration.ofSeconds(1)).pass("x")), "version 3 has no authentication"),
+                Arguments.of(List.of(spec().v3(Duration.ofSeconds(1)).pass("x")), "version 3 does not support"),
                 Arguments.of(List.of(spec().addresses("fd00::1")), "version 2 carries only IPv4 addresses"),
                 Arguments.of(List.of(spec().unicast("fd00::1")), "must be in the instance's address family"),
                 Arguments.of(
