@@ -179,6 +179,15 @@ final class QueryScheduler {
         return result.value();
     }
 
+    /**
+     * Runs a query immediately, and returns a world that has its result. The current world may not, because the next
+     * round drops a result that no rule has requested.
+     */
+    World runAndGetWorld(Query<?> query) {
+        Observation.QueryCompleted<?> result = sensors.run(query, world.get());
+        return world.get().update(result);
+    }
+
     /** Runs the queries in parallel and waits for all results. */
     void runAll(List<Query<?>> queries) {
         var _ = environment.threads().<Query<?>, Object>map(queries, query -> run(query));

@@ -274,10 +274,9 @@ public final class Reconciler {
         return switch (request) {
             case PeerRequest.WhatIf whatIf -> {
                 queries.run(new Query.CheckStorage());
-                if (world.get().hasLeader()) {
-                    queries.run(new Query.InspectDaemon());
-                }
-                yield checkWriteAccess(Forecaster.forecast(world.get(), whatIf, gate));
+                World current =
+                        world.get().hasLeader() ? queries.runAndGetWorld(new Query.InspectDaemon()) : world.get();
+                yield checkWriteAccess(Forecaster.forecast(current, whatIf, gate));
             }
             case PeerRequest.Heal _ -> healRequests.handlePeerRequest(requester);
 

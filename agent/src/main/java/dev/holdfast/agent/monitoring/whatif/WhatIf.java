@@ -1,5 +1,6 @@
 package dev.holdfast.agent.monitoring.whatif;
 
+import dev.holdfast.agent.runtime.text.TextFormat;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.holdfast.agent.monitoring.status.AddressGroup;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
@@ -104,7 +105,7 @@ public record WhatIf(
         swarm.ifPresent(forecast -> swarmLines.add(forecast.text()));
         healing.ifPresent(forecast -> swarmLines.add(forecast.text()));
         List<String> serviceLines = services.map(WhatIf::describeServices).orElse(List.of());
-        return "If you lose " + String.join(" and ", lost) + " now:\n"
+        return "If you lose " + TextFormat.joinWithAnd(lost) + " now:\n"
                 + section("Virtual IPs", addressLines)
                 + section("Swarm", swarmLines)
                 + section("Services", serviceLines)
@@ -172,7 +173,8 @@ public record WhatIf(
                     notes.add(
                             "This forecast may be wrong, because a VIP is in conflict or VRRP advertisements are being rejected. Run holdfast status for details.");
                 case SERVICE_NOT_PINNED, RECOVERY_BLOCKED, CONTAINER_LIMITED ->
-                    notes.add(finding.text() + " Fix: " + String.join("; ", finding.remedy()));
+                    notes.add(finding.text()
+                            + (finding.remedy().isEmpty() ? "" : " Fix: " + String.join("; ", finding.remedy())));
                 default -> {}
             }
         });

@@ -27,7 +27,7 @@ public record DataRisk(TaskMap.Service service, List<String> dataHosts, Kind kin
         SEVERAL_DATA_HOSTS("has replicas with their own data on several hosts"),
         HOST_NAME_UNUSABLE("runs on a host whose name is not unique, or cannot be used in a constraint"),
         /** Assigned only by {@link DataSafety#checkForce}, which also knows where the service runs now. */
-        MOVING("was just being moved, so it is not known where its newest data is");
+        MOVING("has a container away from its last known data, so it is not known where its newest data is");
 
         private final String text;
 

@@ -67,18 +67,19 @@ public final class DataFindings {
     /** Returns the current findings. The list is empty unless this node is a manager with a leader. */
     public static List<Finding> of(World world) {
         TaskMap taskMap = world.persistentState().taskMap();
-        // Until the services have been listed again, the task map may date from before a reboot.
-        if (!taskMap.nodeId().equals(world.nodeId())
-                || !world.hasLeader()
-                || world.result(new Query.ListServices()).isEmpty()) {
+        if (!taskMap.nodeId().equals(world.nodeId())) {
             return List.of();
         }
-        List<Finding> findings = new ArrayList<>(PlacementFindings.of(world, taskMap));
-        findings.addAll(checkCordonedNodes(world, taskMap));
-        findings.addAll(checkUnpausedDownNodes(world, taskMap));
-        findings.addAll(SharedVolumeFindings.of(world, taskMap));
-        findings.addAll(checkUnpinnedServices(world, taskMap));
-        checkStackFiles(taskMap).ifPresent(findings::add);
+        // Containers that share a volume are measured on their host, so they are known even without a leader.
+        List<Finding> findings = new ArrayList<>(SharedVolumeFindings.of(world, taskMap));
+        // Until the services have been listed again, the placements in the task map may date from before a reboot.
+        if (world.hasLeader() && world.result(new Query.ListServices()).isPresent()) {
+            findings.addAll(PlacementFindings.of(world, taskMap));
+            findings.addAll(checkCordonedNodes(world, taskMap));
+            findings.addAll(checkUnpausedDownNodes(world, taskMap));
+            findings.addAll(checkUnpinnedServices(world, taskMap));
+            checkStackFiles(taskMap).ifPresent(findings::add);
+        }
         Map<FindingCode, List<Finding>> byCode =
                 findings.stream().collect(Collectors.groupingBy(Finding::code, TreeMap::new, Collectors.toList()));
         return byCode.values().stream().flatMap(DataFindings::truncate).toList();

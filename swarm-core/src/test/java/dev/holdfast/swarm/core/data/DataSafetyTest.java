@@ -131,14 +131,14 @@ class DataSafetyTest {
     @Test
     void refusesForceIfReplacementTaskWasStarting() {
         loseLeaderWhileReplacingTask(/* desired= */ TaskState.RUNNING, /* state= */ TaskState.STARTING);
-        assertThat(forceRefusal()).contains("just being moved");
+        assertThat(forceRefusal()).contains("has a container away from its last known data");
         assertThat(pinsAfterForce()).isEqualTo("db on host3");
     }
 
     @Test
     void refusesForceIfServiceMovedSinceLastPoll() {
         swarm.poll().loseLeaderButReach("m2").agentReportsRunning(/* hostNumber= */ 2, "m2", "db");
-        assertThat(forceRefusal()).contains("just being moved");
+        assertThat(forceRefusal()).contains("has a container away from its last known data");
     }
 
     @Test

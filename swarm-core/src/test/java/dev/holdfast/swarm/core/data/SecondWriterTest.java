@@ -62,6 +62,16 @@ class SecondWriterTest {
     }
 
     @Test
+    void keepsReportingALeftoverContainerWithoutALeader() {
+        swarm.runsOn("m1").poll().loseLeader();
+        swarm.builder.stub(new Query.FindSharedVolumes(), LEFTOVER);
+
+        assertThat(DataFindings.of(swarm.builder.world()))
+                .extracting(Finding::title)
+                .containsExactly("An old container of db is still running on host1");
+    }
+
+    @Test
     void withholdsTheActivationOfAPausedNodeWhileTheOldContainerRuns() {
         swarm.constraints.add("node.hostname==host3");
         swarm.removeTasks().addTask("m3", TaskState.SHUTDOWN, TaskState.RUNNING);

@@ -561,6 +561,7 @@ class RejoinRuleTest {
         assertThat(Findings.of(builder.runRound(), "a1"))
                 .filteredOn(finding -> finding.text().contains("rotated"))
                 .singleElement()
+                .extracting(finding -> String.join("\n", finding.remedy()))
                 .asString()
                 .contains("docker swarm join-token manager");
     }
