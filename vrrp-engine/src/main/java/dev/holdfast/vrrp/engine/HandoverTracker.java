@@ -22,13 +22,19 @@ import org.jspecify.annotations.Nullable;
  */
 final class HandoverTracker {
     private final VirtualRouter router;
+
+    /** The VIPs that the successor has yet to announce. */
     private final Set<IpAddress> unannounced = new HashSet<>();
-    private final List<CompletableFuture<HandoverResult>> waiting = new ArrayList<>();
+
+    private final List<CompletableFuture<HandoverResult>> pendingResults = new ArrayList<>();
     private boolean running;
     private long advertisementCountAtStart;
-    private long sinceNanos;
+    private long startedAtNanos;
+
+    /** The host that took over, or null until one has advertised. */
     private @Nullable IpAddress successor;
-    private long tookNanos;
+
+    private long nanosUntilSuccessor;
 
     HandoverTracker(VirtualRouter router) {
         this.router = router;
@@ -43,7 +49,7 @@ final class HandoverTracker {
         if (!running) {
             advertisementCountAtStart = lastAdvertisement.count();
             running = true;
-            sinceNanos = now;
+            startedAtNanos = now;
             successor = null;
             unannounced.clear();
             for (VipAddress vip : addresses) {
@@ -51,7 +57,7 @@ final class HandoverTracker {
             }
         }
         CompletableFuture<HandoverResult> result = new CompletableFuture<>();
-        waiting.add(result);
+        pendingResults.add(result);
         return result;
     }
 
@@ -81,16 +87,19 @@ final class HandoverTracker {
         // A stalled host leaves MASTER before it can hand over. The next advertisement shows who took over.
         boolean steppedDown =
                 !master && !router.holdsAddresses() && router.isPreemptionSuspended() && !router.isReady();
-        if (successor == null && steppedDown && lastAdvertisement.count() == advertisementCountAtStart) {
+        boolean heardSinceStart = lastAdvertisement.count() != advertisementCountAtStart;
+        if (successor == null && steppedDown && !heardSinceStart) {
             return;
         }
         if (successor == null && !master && (router.holdsAddresses() || steppedDown)) {
             successor = lastAdvertisement.from();
-            tookNanos = now - sinceNanos;
+            nanosUntilSuccessor = now - startedAtNanos;
+            // The announcements may have arrived before the advertisement.
             if (unannounced.isEmpty()) {
                 router.successorAnnounced(now);
             }
         }
+        // The handover ends when this host has either remained MASTER or released the VIPs.
         if (master || !router.holdsAddresses()) {
             finish(now, instance, master ? Outcome.NO_SUCCESSOR : Outcome.INTERRUPTED);
         }
@@ -98,15 +107,15 @@ final class HandoverTracker {
 
     private void finish(long now, String instance, Outcome withoutSuccessor) {
         running = false;
-        boolean followed = successor != null && router.state() != VrrpState.MASTER;
+        boolean handedOver = successor != null && router.state() != VrrpState.MASTER;
         HandoverResult result = new HandoverResult(
                 instance,
-                followed ? Outcome.HANDED_OVER : withoutSuccessor,
+                handedOver ? Outcome.HANDED_OVER : withoutSuccessor,
                 router.state(),
-                Optional.ofNullable(followed ? successor : null),
-                Duration.ofNanos(followed ? tookNanos : now - sinceNanos));
-        List<CompletableFuture<HandoverResult>> futures = List.copyOf(waiting);
-        waiting.clear();
+                Optional.ofNullable(handedOver ? successor : null),
+                Duration.ofNanos(handedOver ? nanosUntilSuccessor : now - startedAtNanos));
+        List<CompletableFuture<HandoverResult>> futures = List.copyOf(pendingResults);
+        pendingResults.clear();
         futures.forEach(future -> future.complete(result));
     }
 }

@@ -61,7 +61,7 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
     private static final Duration RESIGNED_RIVAL_RETENTION = Duration.ofMinutes(10);
 
     /** If a MASTER's timer fires later than this, the event loop has stalled. */
-    private static final long LATE_NANOS = 5_000_000;
+    private static final long STALL_THRESHOLD_NANOS = 5_000_000;
 
     /** The minimum time that a rival must be silent to count as gone, which lets its own hooks finish first. */
     private static final long RIVAL_QUIET_NANOS = 3_000_000_000L;
@@ -90,10 +90,15 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
 
     private InstanceSpec spec;
 
-    private @Nullable EffectivePriority trackers;
+    /** The latest result of the trackers, or null if there is none. */
+    private @Nullable EffectivePriority trackerResult;
+
+    /** Whether this instance has a fault of its own, as opposed to one of another member of its sync group. */
     private boolean faulty;
+
     private String reportedFaults = "";
 
+    /** The time of the event that is being handled, in nanoseconds. */
     private long now;
 
     /** When to send the next test advertisement, after this host has yielded because it could not send. */
@@ -102,7 +107,9 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
     /** When the last rival counts as gone, unless it is heard again. */
     private long rivalGoneAtNanos = Long.MAX_VALUE;
 
+    /** A transition whose report waits for the end of the event, when its actions have been performed. */
     private VrrpAction.@Nullable StateChanged unreportedTransition;
+
     private EventTime since = EventTime.now();
     private long lastTransitionNanos;
 
@@ -125,7 +132,7 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
         this.announcer = new Announcer(services, this);
         this.conflicts = new AddressConflictProbe(services);
         this.claims = new OtherInterfaceClaims(services, this);
-        this.router = new VirtualRouter(settings(spec, null), this::execute);
+        this.router = new VirtualRouter(settings(spec, /* source= */ null), this::execute);
         this.publisher = new AdvertisementPublisher(dispatcher, link, router, spec, this::error);
         this.adapter = new AdvertisementAdapter(services, router, publisher, spec, this::error);
         this.lastAdvertisement = adapter.last();
@@ -217,27 +224,27 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
     }
 
     /** Applies a new spec for the same virtual router, after {@link #releaseRemoved}. */
-    void reconfigure(InstanceSpec changed) {
+    void reconfigure(InstanceSpec next) {
         runEvent(() -> {
-            if (changed.priority() != spec.priority() && trackers != null) {
+            if (next.priority() != spec.priority() && trackerResult != null) {
                 // The effective priority was based on the old one. The trackers will report a new result.
-                trackers = new EffectivePriority(changed.priority(), trackers.faults(), trackers.inDoubt());
+                trackerResult = new EffectivePriority(next.priority(), trackerResult.faults(), trackerResult.inDoubt());
             }
-            List<VipAddress> before = addresses.all();
-            spec = changed;
+            List<VipAddress> vipsBefore = addresses.all();
+            spec = next;
             announcer.configure();
-            adapter.configure(changed);
-            publisher.configure(changed);
-            addresses.configure(changed);
+            adapter.configure(next);
+            publisher.configure(next);
+            addresses.configure(next);
             dispatcher.specChanged();
             refreshLink();
-            router.reconfigure(now, settings(changed, link.source()));
+            router.reconfigure(now, settings(next, link.source()));
             router.resumePreemption(now);
             if (isInMasterState()) {
                 addresses.acquire(now);
             }
             repairAddresses();
-            if (isMaster() && !before.containsAll(addresses.all())) {
+            if (isMaster() && !vipsBefore.containsAll(addresses.all())) {
                 announcer.start(now);
             }
         });
@@ -246,7 +253,7 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
     /** Applies the result of the trackers. */
     void track(EffectivePriority outcome) {
         runEvent(() -> {
-            trackers = outcome;
+            trackerResult = outcome;
             router.priorityChanged(now, outcome.priority());
             router.setInDoubt(outcome.inDoubt());
             updateFaults();
@@ -317,15 +324,15 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
             return CompletableFuture.completedFuture(
                     HandoverResult.refused(spec.name(), HandoverResult.Outcome.OWN_ADDRESSES, router.state()));
         }
-        return handOver(() -> router.handOver(now));
+        return trackHandover(() -> router.handOver(now));
     }
 
     /** Stops the instance; a MASTER completes a handover first. */
     CompletableFuture<HandoverResult> leave() {
-        return handOver(() -> router.leave(now));
+        return trackHandover(() -> router.leave(now));
     }
 
-    private CompletableFuture<HandoverResult> handOver(Runnable command) {
+    private CompletableFuture<HandoverResult> trackHandover(Runnable command) {
         CompletableFuture<HandoverResult> result =
                 handovers.begin(EngineLoop.now(), addresses.all(), lastAdvertisement);
         runEvent(command);
@@ -343,15 +350,15 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
     }
 
     @Override
-    public @Nullable RejectReason received(long at, ReceivedDatagram from) {
+    public @Nullable RejectReason received(long at, ReceivedDatagram datagram) {
         now = at;
         try {
-            long advertisements = lastAdvertisement.count();
-            RejectReason rejection = adapter.receive(at, from);
+            long countBefore = lastAdvertisement.count();
+            RejectReason rejection = adapter.receive(at, datagram);
             if (rejection != null) {
                 return rejection;
             }
-            if (isMaster() && lastAdvertisement.count() > advertisements) {
+            if (isMaster() && lastAdvertisement.count() > countBefore) {
                 rivalHeard();
             }
         } catch (RuntimeException e) {
@@ -391,8 +398,8 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
     }
 
     @Override
-    public boolean isAddressee(RawSocket by) {
-        return adapter.isAddressee(by);
+    public boolean isAddressee(RawSocket datagram) {
+        return adapter.isAddressee(datagram);
     }
 
     @Override
@@ -461,8 +468,8 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
         if (linkFault != null) {
             faults.add(linkFault);
         }
-        if (trackers != null) {
-            faults.addAll(trackers.faults());
+        if (trackerResult != null) {
+            faults.addAll(trackerResult.faults());
         }
         return faults;
     }
@@ -471,19 +478,19 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
      * Returns this instance's faults or, if it is only in FAULT because of its sync group, those of the other members.
      */
     private List<String> faultsToReport() {
-        return faulty || router.state() != VrrpState.FAULT
-                ? faults()
-                : groupMembers().stream()
-                        .filter(member -> member.faulty)
-                        .map(member ->
-                                "sync group member (" + member.spec.name() + ") " + String.join("; ", member.faults()))
-                        .toList();
+        if (faulty || router.state() != VrrpState.FAULT) {
+            return faults();
+        }
+        return groupMembers().stream()
+                .filter(member -> member.faulty)
+                .map(member -> "sync group member (" + member.spec.name() + ") " + String.join("; ", member.faults()))
+                .toList();
     }
 
     private void updateFaults() {
         boolean linkFails = link.fault() != null;
         boolean wasFaulty = faulty;
-        faulty = linkFails || (trackers != null && !trackers.faults().isEmpty());
+        faulty = linkFails || (trackerResult != null && !trackerResult.faults().isEmpty());
         if (faulty && !wasFaulty) {
             router.faultRaised(now, linkFails ? TransitionReason.INTERFACE_DOWN : TransitionReason.TRACKER_FAILED);
         } else if (!faulty && wasFaulty) {
@@ -514,30 +521,38 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
                 conflicts.stop(spec);
             }
             case VrrpAction.Announce _ -> announcer.reannounce(now);
-            case VrrpAction.StateChanged changed -> {
-                if (changed.to() == VrrpState.MASTER) {
-                    // The VIPs may still be here from before a handover, but another host has announced them since, so
-                    // the announcements must start from the beginning.
-                    announcer.cancel();
-                }
-                boolean returns = changed.to() == VrrpState.BACKUP && changed.from() != VrrpState.MASTER;
-                if (returns && spec.transport() instanceof Transport.Unicast) {
-                    announcer.announceSource(router.settings().source());
-                }
-                // A test packet from the virtual MAC would make the switch learn the wrong port.
-                retrySendingAtNanos = changed.reason() == TransitionReason.NOT_HEARD
-                                && spec.virtualMac().isEmpty()
-                        ? now + RETRY_SENDING_NANOS
-                        : Long.MAX_VALUE;
-                reportTransition();
-                rivalGoneAtNanos = Long.MAX_VALUE;
-                unreportedTransition = changed;
-                reason = changed.reason();
-                since = EventTime.now();
-                advertisementsAtTransition = lastAdvertisement.count() - lastAdvertisement.resignations();
-                transitions[changed.to().code()]++;
+            case VrrpAction.StateChanged transition -> {
+                enterState(transition);
+                recordTransition(transition);
             }
         }
+    }
+
+    private void enterState(VrrpAction.StateChanged transition) {
+        if (transition.to() == VrrpState.MASTER) {
+            // The VIPs may still be here from before a handover, but another host has announced them since, so the
+            // announcements must start from the beginning.
+            announcer.cancel();
+        }
+        boolean joinsElection = transition.to() == VrrpState.BACKUP && transition.from() != VrrpState.MASTER;
+        if (joinsElection && spec.transport() instanceof Transport.Unicast) {
+            announcer.announceSource(router.settings().source());
+        }
+        // A test packet from the virtual MAC would make the switch learn the wrong port.
+        boolean testsSending = transition.reason() == TransitionReason.NOT_HEARD
+                && spec.virtualMac().isEmpty();
+        retrySendingAtNanos = testsSending ? now + RETRY_SENDING_NANOS : Long.MAX_VALUE;
+    }
+
+    private void recordTransition(VrrpAction.StateChanged transition) {
+        // One event can cause several transitions, so report the previous one before it is overwritten.
+        reportTransition();
+        rivalGoneAtNanos = Long.MAX_VALUE;
+        unreportedTransition = transition;
+        reason = transition.reason();
+        since = EventTime.now();
+        advertisementsAtTransition = lastAdvertisement.count() - lastAdvertisement.resignations();
+        transitions[transition.to().code()]++;
     }
 
     private void rivalHeard() {
@@ -609,16 +624,17 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
     // ---- Reporting
 
     private void reportTransition() {
-        VrrpAction.StateChanged changed = unreportedTransition;
-        if (changed != null) {
+        VrrpAction.StateChanged transition = unreportedTransition;
+        if (transition != null) {
             unreportedTransition = null;
-            services.listener().stateChanged(spec, changed.from(), changed.to(), changed.reason(), detail(changed));
-            if (changed.from() == VrrpState.MASTER || changed.to() == VrrpState.MASTER) {
+            services.listener()
+                    .stateChanged(spec, transition.from(), transition.to(), transition.reason(), detail(transition));
+            if (transition.from() == VrrpState.MASTER || transition.to() == VrrpState.MASTER) {
                 services.listener()
                         .moved(
                                 spec,
-                                changed.to() == VrrpState.MASTER,
-                                changed.reason(),
+                                transition.to() == VrrpState.MASTER,
+                                transition.reason(),
                                 lastAdvertisement.senderSince(lastTransitionNanos),
                                 lastAdvertisement.age(now));
             }
@@ -626,17 +642,20 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
         }
     }
 
-    private String detail(VrrpAction.StateChanged changed) {
-        return switch (changed.reason()) {
+    private String detail(VrrpAction.StateChanged transition) {
+        return switch (transition.reason()) {
             case INTERFACE_DOWN, TRACKER_FAILED -> String.join("; ", faults());
-            case SYNC_GROUP -> changed.to() == VrrpState.FAULT ? String.join("; ", faultsToReport()) : "";
-            case STOPPED ->
-                router.holdsAddresses()
-                        ? lastAdvertisement.detail(TransitionReason.HANDED_OVER, now)
-                        : changed.from() == VrrpState.MASTER && handovers.isWithoutSuccessor()
-                                ? "no other host took over"
-                                : "";
-            default -> lastAdvertisement.detail(changed.reason(), now);
+            case SYNC_GROUP -> transition.to() == VrrpState.FAULT ? String.join("; ", faultsToReport()) : "";
+            case STOPPED -> {
+                if (router.holdsAddresses()) {
+                    // The VIPs only outlast a stop if they linger after a handover.
+                    yield lastAdvertisement.detail(TransitionReason.HANDED_OVER, now);
+                }
+                yield transition.from() == VrrpState.MASTER && handovers.isWithoutSuccessor()
+                        ? "no other host took over"
+                        : "";
+            }
+            default -> lastAdvertisement.detail(transition.reason(), now);
         };
     }
 
@@ -679,14 +698,15 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
      * failover between two other routers.
      */
     private Optional<IpAddress> rival() {
-        Duration least = lastAdvertisement.priority() == 0 ? RESIGNED_RIVAL_RETENTION : MIN_RIVAL_RETENTION;
-        long span = Math.max(
-                least.toNanos(),
+        boolean resigned = lastAdvertisement.priority() == 0;
+        Duration minRetention = resigned ? RESIGNED_RIVAL_RETENTION : MIN_RIVAL_RETENTION;
+        long retentionNanos = Math.max(
+                minRetention.toNanos(),
                 (spec.downTimerAdvertisements() + 2)
                         * spec.advertisementInterval().toNanos());
         boolean heardAsMaster =
                 lastAdvertisement.count() - lastAdvertisement.resignations() > advertisementsAtTransition;
-        return heardAsMaster ? lastAdvertisement.senderSince(EngineLoop.now() - span) : Optional.empty();
+        return heardAsMaster ? lastAdvertisement.senderSince(EngineLoop.now() - retentionNanos) : Optional.empty();
     }
 
     // ---- The state machine's timer
@@ -703,9 +723,10 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
             return;
         }
         // A MASTER that is on time cannot have been replaced, so it advertises without reading first.
-        if (!isMaster() || lateNanos > LATE_NANOS) {
+        if (!isMaster() || lateNanos > STALL_THRESHOLD_NANOS) {
             drain();
         }
+        // Each packet that was read has overwritten the time of this event.
         now = at;
         router.timerExpired(at);
     }

@@ -17,7 +17,6 @@ import dev.holdfast.vrrp.engine.loop.RealTimeScheduling;
 import dev.holdfast.vrrp.engine.loop.Timers;
 import dev.holdfast.vrrp.engine.neighbors.AnnounceRateLimiter;
 import dev.holdfast.vrrp.engine.neighbors.NeighborSendSocket;
-import dev.holdfast.vrrp.engine.netlink.AddressRequest;
 import dev.holdfast.vrrp.engine.netlink.HostAddress;
 import dev.holdfast.vrrp.engine.netlink.Link;
 import dev.holdfast.vrrp.engine.netlink.NetlinkClient;
@@ -50,7 +49,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.IntConsumer;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -83,7 +81,9 @@ final class InstanceManager {
     private final SyncGroupManager groups;
     private final StartupDelay startupDelay;
 
+    /** When to retry a failed {@link #resync}, or {@link Long#MAX_VALUE} for never. */
     private long resyncAtNanos = Long.MAX_VALUE;
+
     private boolean stopped;
 
     /** Whether the addresses that an earlier run left behind were removed. */
@@ -96,6 +96,7 @@ final class InstanceManager {
         // Open this socket first, because it needs CAP_NET_RAW, which is the capability most likely to be missing.
         this.arp = new NeighborSendSocket(libc, arena);
         this.netlink = new NetlinkClient(libc, arena);
+        // The renewal thread needs its own client, because the memory of the other one is confined to the loop.
         this.renewalNetlink = new NetlinkClient(new Libc(renewalsArena), renewalsArena);
         this.renewals = new RenewalThread(renewalNetlink::renewAddress);
         this.events = new NetlinkEvents(libc, arena);
@@ -103,41 +104,12 @@ final class InstanceManager {
         this.linkDelayTimer = loop.create(network.debouncer()::deadlineNanos, this::linkDelayEnded);
         this.resyncTimer = loop.create(() -> resyncAtNanos, this::resync);
         this.eventsWatch = loop.watch(events.fd(), this::handleEvents);
-        AddressInstaller vips = new AddressInstaller(network, new AddressInstaller.AddressTable() {
-            @Override
-            public int add(AddressRequest address) {
-                int result = netlink.addAddress(address);
-                if (Errno.EEXIST.is(result)) {
-                    // A renewal may have restored the address without an event. Only a new dump shows who added it.
-                    netlink.addresses(entry -> network.accept(new NetlinkMessage.NewAddress(entry)));
-                }
-                return result;
-            }
-
-            @Override
-            public void renew(AddressRequest address, IntConsumer result) {
-                renewals.renew(address, outcome -> {
-                    if (outcome < 0) {
-                        var _ = loop.call(() -> {
-                            result.accept(outcome);
-                            return null;
-                        });
-                    }
-                });
-            }
-
-            @Override
-            public int remove(int ifindex, IpAddress address, int prefixLength) {
-                renewals.await();
-                return netlink.removeAddress(ifindex, address, prefixLength);
-            }
-        });
         this.services = new EngineServices(
                 libc,
-                loop,
-                loop,
+                /* timers= */ loop,
+                /* watches= */ loop,
                 network,
-                vips,
+                new AddressInstaller(network, new KernelAddressTable(loop, netlink, renewals, network)),
                 new SecondaryPromotion(netlink),
                 arp,
                 new AnnounceRateLimiter(loop),
@@ -175,8 +147,9 @@ final class InstanceManager {
      * EPERM if the capability is missing.
      */
     private void requireNetAdmin() {
-        IpAddress documentation = IpAddress.parse("192.0.2.1");
-        int result = netlink.removeAddress(Integer.MAX_VALUE, documentation, 32);
+        int nonexistentIfindex = Integer.MAX_VALUE;
+        IpAddress documentationAddress = IpAddress.parse("192.0.2.1");
+        int result = netlink.removeAddress(nonexistentIfindex, documentationAddress, /* prefixLength= */ 32);
         if (Errno.EPERM.is(result)) {
             throw new SystemCallException("cannot change this host's IP addresses", result);
         }
@@ -185,11 +158,11 @@ final class InstanceManager {
     // ---- Host state
 
     private void handleEvents() {
-        boolean[] changed = {false};
-        boolean complete = events.drain(message -> changed[0] |= network.accept(message));
-        if (!complete) {
+        boolean[] networkChanged = {false};
+        boolean noEventsLost = events.drain(message -> networkChanged[0] |= network.accept(message));
+        if (!noEventsLost) {
             resync(EngineLoop.now());
-        } else if (changed[0]) {
+        } else if (networkChanged[0]) {
             refreshLinks(EngineLoop.now());
             instances.values().forEach(Instance::hostChanged);
         }
@@ -197,15 +170,15 @@ final class InstanceManager {
 
     /** Reads all links and addresses from the kernel. If that fails, the cached data is kept. */
     private void readLinksAndAddresses() {
-        List<NetlinkMessage> seen = new ArrayList<>();
-        int links = netlink.links(link -> seen.add(new NetlinkMessage.NewLink(link)));
-        int addresses = netlink.addresses(address -> seen.add(new NetlinkMessage.NewAddress(address)));
-        int failure = Math.min(links, addresses);
+        List<NetlinkMessage> dump = new ArrayList<>();
+        int linksResult = netlink.links(link -> dump.add(new NetlinkMessage.NewLink(link)));
+        int addressesResult = netlink.addresses(address -> dump.add(new NetlinkMessage.NewAddress(address)));
+        int failure = Math.min(linksResult, addressesResult);
         if (failure < 0) {
             throw new SystemCallException("cannot read this host's interfaces and IP addresses", failure);
         }
         network.clear();
-        seen.forEach(network::accept);
+        dump.forEach(network::accept);
         refreshLinks(EngineLoop.now());
     }
 
@@ -252,7 +225,7 @@ final class InstanceManager {
                     && !network.isVirtualMac(link.index())
                     && !isVirtual(link.name(), entry.address())) {
                 netlink.removeAddress(entry.ifindex(), entry.address(), entry.prefixLength());
-                network.accept(new NetlinkMessage.AddressGone(entry, 0));
+                network.accept(new NetlinkMessage.AddressGone(entry, /* port= */ 0));
                 LOG.warn("Removed stale address {} from {}, left over from a previous run", entry, link.name());
             }
         }
@@ -261,93 +234,134 @@ final class InstanceManager {
     // ---- Configuration and commands
 
     /** See {@link VrrpEngine#apply}. */
-    void apply(EngineSpec all, Set<String> tracked) {
+    void apply(EngineSpec config, Set<String> tracked) {
         if (stopped) {
             throw new EngineException("the engine is stopped");
         }
-        SpecCheck.check(all);
-        network.debouncer().configure(all.effectiveLinkDelays());
-        List<InstanceSpec> specs = all.instances();
+        SpecCheck.check(config);
+        network.debouncer().configure(config.effectiveLinkDelays());
+        List<InstanceSpec> specs = config.instances();
         Map<RouterId, InstanceSpec> wanted = new LinkedHashMap<>();
         specs.forEach(spec -> wanted.put(spec.id(), spec));
+        recordVirtualAddresses(specs);
+
+        // Give up everything that is obsolete first, so that other instances can take over VIPs and interface names.
+        if (!leftoversRemoved) {
+            leftoversRemoved = true;
+            removeLeftoverAddresses();
+        }
+        removeObsoleteInstances(wanted);
+        VirtualMacLink.removeLeftovers(services, specs);
+        releaseRemovedVips(wanted);
+
+        List<Instance> created = createOrUpdateInstances(wanted);
+        // New instances join their groups before they start, so that none becomes MASTER without the other members.
+        groups.form(config.groups(), instances);
+        markInDoubtUntilTracked(created, tracked);
+        boolean delayEnded = startupDelay.set(config.startupDelay(), EngineLoop.now());
+        // During the startup delay, the instances only listen.
+        created.forEach(delayEnded ? Instance::start : Instance::hostChanged);
+    }
+
+    /** Records the configured VIPs for {@link #isVirtual}. */
+    private void recordVirtualAddresses(List<InstanceSpec> specs) {
         virtualAddresses.clear();
         for (InstanceSpec spec : specs) {
             spec.allAddresses()
                     .forEach(vip -> virtualAddresses.add(new LinkAddress(spec.conflictDeviceOf(vip), vip.address())));
         }
+    }
 
-        if (!leftoversRemoved) {
-            leftoversRemoved = true;
-            removeLeftoverAddresses();
-        }
-
-        // Stop the removed instances first, so that the others can take over their VIPs and interface names.
+    /** Stops and removes the instances that are no longer configured, or that have changed too much to keep running. */
+    private void removeObsoleteInstances(Map<RouterId, InstanceSpec> wanted) {
         for (Instance instance : List.copyOf(instances.values())) {
-            InstanceSpec changed = wanted.get(instance.spec().id());
-            if (changed == null || !isSameRouter(changed, instance.spec())) {
-                end(instance);
+            InstanceSpec next = wanted.get(instance.spec().id());
+            if (next == null || !isSameRouter(instance.spec(), next)) {
+                stopAndRemove(instance);
             }
         }
-        VirtualMacLink.removeLeftovers(services, specs);
+    }
+
+    /**
+     * Releases the VIPs that the remaining instances lose. This is a separate pass because a VIP may be moving between
+     * two instances, and its old instance must not remove it after the new one has added it.
+     */
+    private void releaseRemovedVips(Map<RouterId, InstanceSpec> wanted) {
         for (Instance instance : List.copyOf(instances.values())) {
-            InstanceSpec changed = wanted.get(instance.spec().id());
-            if (changed != null && !instance.spec().equals(changed)) {
-                instance.releaseRemoved(changed);
+            InstanceSpec next = wanted.get(instance.spec().id());
+            if (next != null && !instance.spec().equals(next)) {
+                instance.releaseRemoved(next);
             }
         }
-        Map<RouterId, Instance> running = new HashMap<>();
-        instances.values().forEach(instance -> running.put(instance.spec().id(), instance));
+    }
+
+    /**
+     * Rebuilds {@link #instances} with the names and the order of the configuration.
+     *
+     * @return the new instances, which have not been started
+     */
+    private List<Instance> createOrUpdateInstances(Map<RouterId, InstanceSpec> wanted) {
+        Map<RouterId, Instance> existing = new HashMap<>();
+        instances.values().forEach(instance -> existing.put(instance.spec().id(), instance));
         instances.clear();
-        List<Instance> fresh = new ArrayList<>();
+        List<Instance> created = new ArrayList<>();
         wanted.forEach((id, spec) -> {
-            Instance instance = running.get(id);
+            Instance instance = existing.get(id);
             if (instance == null) {
                 instance = createInstance(spec);
-                fresh.add(instance);
+                created.add(instance);
             } else if (!instance.spec().equals(spec)) {
                 instance.reconfigure(spec);
             } else {
+                // Every reload ends the suspension that follows a handover, as VrrpEngine.handOver promises. For a
+                // changed instance, reconfigure() does that.
                 instance.resumePreemption();
             }
             instances.put(spec.name(), instance);
         });
-        groups.form(all.groups(), instances);
-        fresh.stream()
-                .filter(instance -> tracked.contains(instance.spec().name()))
-                // The address owner has its addresses in any case, so it must become MASTER immediately.
-                .filter(instance -> instance.spec().priority() != RouterSettings.OWNER_PRIORITY)
-                .forEach(instance ->
-                        instance.track(new EffectivePriority(instance.spec().priority(), List.of(), true)));
-        boolean begun = startupDelay.set(all.startupDelay(), EngineLoop.now());
-        // During the startup delay, the instances only listen.
-        fresh.forEach(begun ? Instance::start : Instance::hostChanged);
+        return created;
+    }
+
+    /** Keeps new instances that have trackers from preempting until the first result arrives. */
+    private static void markInDoubtUntilTracked(List<Instance> created, Set<String> tracked) {
+        for (Instance instance : created) {
+            InstanceSpec spec = instance.spec();
+            // The address owner has its addresses in any case, so it must become MASTER immediately.
+            if (tracked.contains(spec.name()) && spec.priority() != RouterSettings.OWNER_PRIORITY) {
+                instance.track(new EffectivePriority(spec.priority(), /* faults= */ List.of(), /* inDoubt= */ true));
+            }
+        }
     }
 
     /**
      * Returns whether both specs describe the same virtual router, which can then be reconfigured without a restart.
      */
-    private static boolean isSameRouter(InstanceSpec one, InstanceSpec other) {
-        return one.id().equals(other.id())
-                && one.virtualMac().equals(other.virtualMac())
-                && shareAddressOrPeer(one, other);
+    private static boolean isSameRouter(InstanceSpec before, InstanceSpec after) {
+        return after.id().equals(before.id())
+                && after.virtualMac().equals(before.virtualMac())
+                && !joinsOtherRouters(before, after);
     }
 
     /**
-     * Returns whether the specs have a VIP or a unicast peer in common. If not, other hosts see a different virtual
-     * router (see {@link RejectReason#FOREIGN_ROUTER}). One of them may already be its MASTER, so the instance must
+     * Returns whether a change puts the instance among different routers, because it replaces all unicast peers or all
+     * VIPs (see {@link RejectReason#FOREIGN_ROUTER}). One of those routers may already be MASTER, so the instance must
      * restart and listen first.
      */
-    private static boolean shareAddressOrPeer(InstanceSpec one, InstanceSpec other) {
-        if (one.transport() instanceof Transport.Unicast before && other.transport() instanceof Transport.Unicast) {
-            return before.peers().isEmpty() || before.overlaps(other.transport());
+    private static boolean joinsOtherRouters(InstanceSpec before, InstanceSpec after) {
+        if (after.transport() instanceof Transport.Unicast unicast) {
+            // Unicast routers recognize each other by their peer lists, so the VIPs do not matter. After a switch from
+            // multicast there is no earlier list to compare, and with an empty list there is nobody to join.
+            return before.transport() instanceof Transport.Unicast
+                    && !unicast.peers().isEmpty()
+                    && !unicast.overlaps(before.transport());
         }
-        return one.transport() instanceof Transport.Unicast
-                || one.addresses().isEmpty()
-                || other.addresses().isEmpty()
-                || one.addresses().stream()
-                        .map(VipAddress::address)
-                        .anyMatch(address -> other.addresses().stream()
-                                .anyMatch(vip -> vip.address().equals(address)));
+        // Multicast routers recognize each other by a common VIP, and an empty list never counts as foreign.
+        if (before.addresses().isEmpty() || after.addresses().isEmpty()) {
+            return false;
+        }
+        List<IpAddress> vipsBefore =
+                before.addresses().stream().map(VipAddress::address).toList();
+        return after.addresses().stream().map(VipAddress::address).noneMatch(vipsBefore::contains);
     }
 
     private Instance createInstance(InstanceSpec spec) {
@@ -358,7 +372,7 @@ final class InstanceManager {
         return instance;
     }
 
-    private void end(Instance instance) {
+    private void stopAndRemove(Instance instance) {
         instance.disbandGroup();
         instance.stop();
         instances.remove(instance.spec().name());
@@ -395,14 +409,15 @@ final class InstanceManager {
     /** See {@link VrrpEngine#handOver}. */
     CompletableFuture<List<HandoverResult>> handOver(Optional<String> name) {
         if (name.isEmpty()) {
-            return all(instances.values().stream().filter(Instance::isMaster).map(Instance::handOver));
+            return allResults(
+                    instances.values().stream().filter(Instance::isMaster).map(Instance::handOver));
         }
         Instance instance = instances.get(name.get());
         if (instance == null) {
             throw new IllegalArgumentException("there is no instance " + name.get() + "; configured instances: "
                     + String.join(", ", instances.keySet()));
         }
-        return all(instance.groupMembers().stream().map(Instance::handOver));
+        return allResults(instance.groupMembers().stream().map(Instance::handOver));
     }
 
     /** See {@link VrrpEngine#resumePreemption}. */
@@ -415,10 +430,11 @@ final class InstanceManager {
 
     /** Stops every instance, each MASTER with a handover. Completes when the last one has stopped. */
     CompletableFuture<List<HandoverResult>> leave() {
-        return all(instances.values().stream().map(Instance::leave));
+        return allResults(instances.values().stream().map(Instance::leave));
     }
 
-    private static CompletableFuture<List<HandoverResult>> all(Stream<CompletableFuture<HandoverResult>> started) {
+    private static CompletableFuture<List<HandoverResult>> allResults(
+            Stream<CompletableFuture<HandoverResult>> started) {
         List<CompletableFuture<HandoverResult>> results = started.toList();
         return CompletableFuture.allOf(results.toArray(CompletableFuture[]::new))
                 .thenApply(_ -> results.stream().map(CompletableFuture::join).toList());
@@ -453,9 +469,10 @@ final class InstanceManager {
             return;
         }
         stopped = true;
+        // Disband the groups first, so that an instance that stops does not change the state of the other members.
         groups.disband();
-        List.copyOf(instances.values()).forEach(this::end);
-        groups.ended();
+        List.copyOf(instances.values()).forEach(this::stopAndRemove);
+        groups.reportAllStopped();
 
         loop.stopTimers();
         eventsWatch.end();

@@ -14,16 +14,18 @@ import java.util.Set;
 
 /** Validates a configuration completely before any of it is applied. */
 final class SpecCheck {
+    private static final int MAX_TTL = 255;
+
     private SpecCheck() {}
 
     /** @throws IllegalArgumentException with all errors, one per line */
-    static void check(EngineSpec all) {
-        List<InstanceSpec> specs = all.instances();
+    static void check(EngineSpec config) {
+        List<InstanceSpec> specs = config.instances();
         List<String> errors = new ArrayList<>();
         Set<String> names = new HashSet<>();
         Set<RouterId> ids = new HashSet<>();
-        Set<String> links = new HashSet<>();
-        specs.forEach(spec -> links.add(spec.interfaceName()));
+        Set<String> interfaceNames = new HashSet<>();
+        specs.forEach(spec -> interfaceNames.add(spec.interfaceName()));
         for (InstanceSpec spec : specs) {
             if (!names.add(spec.name())) {
                 errors.add(spec.name() + ": the name is used twice");
@@ -32,11 +34,11 @@ final class SpecCheck {
                 errors.add(spec.name() + ": virtual router ID " + spec.virtualRouterId() + " is used twice on "
                         + spec.interfaceName());
             }
-            spec.virtualMac().ifPresent(mac -> checkVirtualMac(spec, mac, links, errors));
-            checkOne(spec, errors);
+            spec.virtualMac().ifPresent(mac -> checkVirtualMac(spec, mac, interfaceNames, errors));
+            checkInstance(spec, errors);
         }
-        checkGroups(all.groups(), names, errors);
-        if (all.startupDelay().isNegative()) {
+        checkGroups(config.groups(), names, errors);
+        if (config.startupDelay().isNegative()) {
             errors.add("the startup delay must not be negative");
         }
         if (!errors.isEmpty()) {
@@ -65,12 +67,13 @@ final class SpecCheck {
         }
     }
 
-    private static void checkVirtualMac(InstanceSpec spec, VirtualMac mac, Set<String> links, List<String> errors) {
+    private static void checkVirtualMac(
+            InstanceSpec spec, VirtualMac mac, Set<String> interfaceNames, List<String> errors) {
         String name = mac.interfaceName();
         if (name.isEmpty() || name.length() > VirtualMac.MAX_NAME) {
             errors.add(spec.name() + ": the name of a virtual MAC's interface must have 1..15 characters, not " + name);
         }
-        if (!links.add(name)) {
+        if (!interfaceNames.add(name)) {
             errors.add(spec.name() + ": " + name + " is already the name of another interface");
         }
         if (!VirtualMac.isUnicast(mac.address())) {
@@ -81,9 +84,10 @@ final class SpecCheck {
         }
     }
 
-    private static void checkOne(InstanceSpec spec, List<String> errors) {
+    private static void checkInstance(InstanceSpec spec, List<String> errors) {
         try {
-            Instance.settings(spec, null);
+            // Both results are discarded. They are only built because their constructors validate the values.
+            Instance.settings(spec, /* source= */ null);
             spec.advertisement(spec.priority());
         } catch (IllegalArgumentException e) {
             errors.add(spec.name() + ": " + e.getMessage());
@@ -92,12 +96,13 @@ final class SpecCheck {
             errors.add(spec.name() + ": the VIP lifetime must be a whole number of seconds, not " + spec.vipLifetime());
         }
 
-        boolean mixed = spec.addresses().stream().anyMatch(vip -> vip.address().family() != spec.family())
-                || spec.transport()
-                        .source()
-                        .filter(a -> a.family() != spec.family())
-                        .isPresent()
-                || spec.transport().peerAddresses().stream().anyMatch(peer -> peer.family() != spec.family());
+        boolean mixesFamilies =
+                spec.addresses().stream().anyMatch(vip -> vip.address().family() != spec.family())
+                        || spec.transport()
+                                .source()
+                                .filter(a -> a.family() != spec.family())
+                                .isPresent()
+                        || spec.transport().peerAddresses().stream().anyMatch(peer -> peer.family() != spec.family());
         if (spec.transport() instanceof Transport.Multicast multicast) {
             IpAddress group = multicast.group(spec.family());
             if (group.family() != spec.family() || !group.isMulticast()) {
@@ -105,10 +110,10 @@ final class SpecCheck {
             }
         }
         if (spec.transport() instanceof Transport.Unicast unicast
-                && (unicast.hopLimit() < 1 || unicast.hopLimit() > 255)) {
+                && (unicast.hopLimit() < 1 || unicast.hopLimit() > MAX_TTL)) {
             errors.add(spec.name() + ": the TTL must be 1..255, not " + unicast.hopLimit());
         }
-        if (mixed) {
+        if (mixesFamilies) {
             errors.add(spec.name() + ": the VIPs, source and peers must be in the instance's address family; only"
                     + " excluded addresses may be in the other family");
         }

@@ -9,10 +9,10 @@ import java.util.Optional;
 final class StartupDelay {
     private final Timers.Timer timer;
     private final Runnable onEnd;
-    private long firstNanos;
-    private long beginAtNanos;
+    private long startedAtNanos;
+    private long endsAtNanos;
     private boolean started;
-    private boolean over;
+    private boolean ended;
 
     /** @param onEnd runs when the delay ends, unless it was zero from the start */
     StartupDelay(Timers timers, Runnable onEnd) {
@@ -26,33 +26,37 @@ final class StartupDelay {
      * @return whether the delay has ended
      */
     boolean set(Duration delay, long now) {
-        boolean waiting = started && !over;
+        boolean wasRunning = isRunning();
         if (!started) {
             started = true;
-            firstNanos = now;
+            startedAtNanos = now;
         }
-        if (!over) {
-            beginAtNanos = firstNanos + delay.toNanos();
+        if (!ended) {
+            endsAtNanos = startedAtNanos + delay.toNanos();
             timer.update();
-            over = beginAtNanos <= now;
+            ended = endsAtNanos <= now;
         }
-        if (waiting && over) {
+        if (wasRunning && ended) {
             onEnd.run();
         }
-        return over;
+        return ended;
     }
 
     /** Returns when the delay ends, or empty if it is not running. */
     Optional<Instant> endsAt(long now) {
-        return started && !over ? Optional.of(Instant.now().plusNanos(beginAtNanos - now)) : Optional.empty();
+        return isRunning() ? Optional.of(Instant.now().plusNanos(endsAtNanos - now)) : Optional.empty();
+    }
+
+    private boolean isRunning() {
+        return started && !ended;
     }
 
     private long deadlineNanos() {
-        return started && !over ? beginAtNanos : Long.MAX_VALUE;
+        return isRunning() ? endsAtNanos : Long.MAX_VALUE;
     }
 
     private void end() {
-        over = true;
+        ended = true;
         onEnd.run();
     }
 }

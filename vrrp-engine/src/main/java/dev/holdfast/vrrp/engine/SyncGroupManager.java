@@ -33,18 +33,18 @@ final class SyncGroupManager {
      * changes or leaves its group keeps its state and addresses.
      */
     void form(List<GroupSpec> wanted, Map<String, Instance> instances) {
-        Map<String, RunningGroup> before = new LinkedHashMap<>(running);
+        Map<String, RunningGroup> unmatched = new LinkedHashMap<>(running);
         running.clear();
         Set<Instance> grouped = new HashSet<>();
         for (GroupSpec spec : wanted) {
             List<Instance> members = new ArrayList<>();
             spec.members().forEach(member -> members.add(Objects.requireNonNull(instances.get(member), member)));
-            RunningGroup old = before.remove(spec.name());
+            RunningGroup previous = unmatched.remove(spec.name());
             running.put(
                     spec.name(),
-                    old != null && old.consistsOf(members)
-                            ? old
-                            : new RunningGroup(listener, spec.name(), members, old));
+                    previous != null && previous.consistsOf(members)
+                            ? previous
+                            : new RunningGroup(listener, spec.name(), members, previous));
             grouped.addAll(members);
         }
         for (Instance instance : instances.values()) {
@@ -52,7 +52,8 @@ final class SyncGroupManager {
                 instance.leaveGroup();
             }
         }
-        before.values().forEach(RunningGroup::ended);
+        // The groups that are left over are no longer configured.
+        unmatched.values().forEach(RunningGroup::stop);
         long now = EngineLoop.now();
         running.values().forEach(group -> group.settle(now));
     }
@@ -62,9 +63,9 @@ final class SyncGroupManager {
         running.values().forEach(RunningGroup::disband);
     }
 
-    /** Reports the end of all groups, after their instances have stopped. */
-    void ended() {
-        running.values().forEach(RunningGroup::ended);
+    /** Reports that all groups have stopped, and forgets them. Call it after their instances have stopped. */
+    void reportAllStopped() {
+        running.values().forEach(RunningGroup::stop);
         running.clear();
     }
 
@@ -145,7 +146,7 @@ final class SyncGroupManager {
         }
 
         /** Disbands the group, and reports that it has stopped. */
-        void ended() {
+        void stop() {
             disband();
             reportState(VrrpState.INIT);
         }

@@ -34,9 +34,12 @@ public final class AdvertisementAdapter {
     private InstanceSpec spec;
     private AdvertisementFilter filter;
     private boolean addressesAgree = true;
+
+    /** When different VIPs may be reported again. The initial value is halved so that a subtraction cannot overflow. */
     private long addressesQuietUntil = Long.MIN_VALUE / 2;
-    private @Nullable ClockDifference clock;
-    private long clockAtNanos;
+
+    private @Nullable ClockDifference clockDifference;
+    private long clockDifferenceAtNanos;
 
     /** @param errors receives a message when another router advertises different VIPs */
     public AdvertisementAdapter(
@@ -55,9 +58,9 @@ public final class AdvertisementAdapter {
     }
 
     /** Applies a new spec for the same virtual router. */
-    public void configure(InstanceSpec changed) {
-        spec = changed;
-        filter = new AdvertisementFilter(changed);
+    public void configure(InstanceSpec next) {
+        spec = next;
+        filter = new AdvertisementFilter(next);
         addressesAgree = true;
     }
 
@@ -66,30 +69,31 @@ public final class AdvertisementAdapter {
      *
      * @return why the packet was rejected, or null if it was not
      */
-    public @Nullable RejectReason receive(long now, ReceivedDatagram from) {
-        long high = from.sourceHigh();
-        long low = from.sourceLow();
-        boolean known = last.isFrom(high, low);
-        RejectReason rejection = filter.read(from, known, services.network(), publisher.signer());
-        if (rejection == RejectReason.OWN_ADDRESS && publisher.isReflection(from)) {
+    public @Nullable RejectReason receive(long now, ReceivedDatagram datagram) {
+        long high = datagram.sourceHigh();
+        long low = datagram.sourceLow();
+        boolean knownSender = last.isFrom(high, low);
+        RejectReason rejection = filter.read(datagram, knownSender, services.network(), publisher.signer());
+        if (rejection == RejectReason.OWN_ADDRESS && publisher.isReflection(datagram)) {
             return null;
         }
         if (rejection != null) {
             // A unicast instance ignores multicast packets from hosts that are not its peers.
-            if (!filter.isUnexpectedMulticast(from) || filter.isPeer(spec.family(), high, low)) {
-                reject(now, rejection, high, low, from.hopLimit());
+            if (!filter.isUnexpectedMulticast(datagram) || filter.isPeer(spec.family(), high, low)) {
+                reject(now, rejection, high, low, datagram.hopLimit());
             }
         } else if (publisher.signer().isAdvertisement()) {
             AdvertisementReader advertisement = filter.advertisement();
             last.remember(now, high, low, advertisement.priority());
             publisher.pauseChallenges(now);
-            if (filter.comparesAddresses(known)) {
+            if (filter.comparesAddresses(knownSender)) {
                 compareAddresses(now, advertisement);
             }
             router.setCanSend(!publisher.isSendingBroken());
             router.advertisementReceived(
                     now, advertisement.priority(), spec.family(), high, low, advertisement.intervalNanos());
         } else {
+            // The packet is an HMAC challenge, or a response to another host.
             publisher.respond();
         }
         return rejection;
@@ -97,11 +101,12 @@ public final class AdvertisementAdapter {
 
     /** See {@link AdvertisementReceiver#isAddressee}. */
     public boolean isAddressee(RawSocket datagram) {
-        boolean group = IpAddress.isMulticast(spec.family(), datagram.destinationHigh(), datagram.destinationLow());
+        boolean isMulticast =
+                IpAddress.isMulticast(spec.family(), datagram.destinationHigh(), datagram.destinationLow());
         return switch (spec.transport()) {
-            case Transport.Multicast _ -> group;
+            case Transport.Multicast _ -> isMulticast;
             case Transport.Unicast _ ->
-                !group && filter.isPeer(spec.family(), datagram.sourceHigh(), datagram.sourceLow());
+                !isMulticast && filter.isPeer(spec.family(), datagram.sourceHigh(), datagram.sourceLow());
         };
     }
 
@@ -132,7 +137,7 @@ public final class AdvertisementAdapter {
 
     /** Returns the clock difference that caused a rejection within the last Master_Down_Interval, if any. */
     public Optional<ClockDifference> clockDifference(long now) {
-        return Optional.ofNullable(now - clockAtNanos <= router.masterDownNanos() ? clock : null);
+        return Optional.ofNullable(now - clockDifferenceAtNanos <= router.masterDownNanos() ? clockDifference : null);
     }
 
     /** Returns the last sender of a valid signature. */
@@ -155,7 +160,7 @@ public final class AdvertisementAdapter {
                 case TTL -> from + ", TTL " + ttl;
                 case FOREIGN_ROUTER ->
                     from + ", which lists none of this instance's VIPs; give each virtual router a unique ID";
-                case HMAC_STALE -> String.valueOf(clock);
+                case HMAC_STALE -> String.valueOf(clockDifference);
                 default -> from;
             };
             services.listener().rejected(spec.name(), rejection, detail);
@@ -163,22 +168,23 @@ public final class AdvertisementAdapter {
     }
 
     private void recordClockDifference(long now, long high, long low) {
-        ClockDifference known = clock;
+        ClockDifference previous = clockDifference;
         int seconds = publisher.signer().secondsAhead();
-        if (known == null
-                || known.secondsAhead() != seconds
-                || known.host().high() != high
-                || known.host().low() != low) {
-            clock = new ClockDifference(new IpAddress(spec.family(), high, low), seconds);
+        // Reuse an unchanged record, so that a flood allocates no memory.
+        if (previous == null
+                || previous.secondsAhead() != seconds
+                || previous.host().high() != high
+                || previous.host().low() != low) {
+            clockDifference = new ClockDifference(new IpAddress(spec.family(), high, low), seconds);
         }
-        clockAtNanos = now;
+        clockDifferenceAtNanos = now;
     }
 
     private void compareAddresses(long now, AdvertisementReader advertisement) {
-        boolean agreed = addressesAgree;
+        boolean agreedBefore = addressesAgree;
         addressesAgree = filter.addressesAgree(advertisement);
         // Two alternating lists, as after a forged advertisement, must not fill the log.
-        if (agreed && !addressesAgree && now - addressesQuietUntil >= 0) {
+        if (agreedBefore && !addressesAgree && now - addressesQuietUntil >= 0) {
             addressesQuietUntil = now + RejectCounter.QUIET_NANOS;
             errors.accept(last.from() + " advertises "
                     + advertisement.toAdvertisement().addresses() + ", not "

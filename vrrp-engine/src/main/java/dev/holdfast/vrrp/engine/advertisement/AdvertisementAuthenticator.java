@@ -36,7 +36,9 @@ public final class AdvertisementAuthenticator {
     public void configure(InstanceSpec spec) {
         HmacSettings settings = spec.hmac().orElse(null);
         List<HmacKey> next = settings == null ? List.of() : settings.keys();
-        hasSigner &= next.equals(keys);
+        if (!next.equals(keys)) {
+            hasSigner = false;
+        }
         keys = next;
         if (settings == null) {
             hmac = null;
@@ -61,10 +63,12 @@ public final class AdvertisementAuthenticator {
     /** Verifies the reader's current message, and returns why it must be rejected, or null if it is valid. */
     @Nullable
     RejectReason verify(AdvertisementReader advertisement, long sourceHigh, long sourceLow) {
-        RejectReason rejection = hmac == null
-                ? null
-                : hmac.verify(advertisement, sourceHigh, sourceLow, Math.floorDiv(System.currentTimeMillis(), 1000L));
-        if (hmac != null && rejection == null && advertisement.hasTrailer()) {
+        if (hmac == null) {
+            return null;
+        }
+        long epochSeconds = Math.floorDiv(System.currentTimeMillis(), 1000L);
+        RejectReason rejection = hmac.verify(advertisement, sourceHigh, sourceLow, epochSeconds);
+        if (rejection == null && advertisement.hasTrailer()) {
             hasSigner = true;
             signerHigh = sourceHigh;
             signerLow = sourceLow;

@@ -43,12 +43,12 @@ public final class AdvertisementDispatcher {
      * The maximum number of packets to read at a time, so that a flood cannot delay the timers. Before the JIT compiler
      * has run, checking one signature takes up to 0.4 ms.
      */
-    private static final int BATCH = 16;
+    private static final int MAX_BATCH_PACKETS = 16;
 
     /** The maximum number of queued packets to read before a timer expires, which is one per virtual router ID. */
-    private static final int BACKLOG = 256;
+    private static final int MAX_DRAIN_PACKETS = 256;
 
-    private static final int VRIDS = 256;
+    private static final int VRID_COUNT = 256;
 
     /** The maximum number of blocked senders. Further forged senders cost CPU time. */
     private static final int MAX_BLOCKED_SENDERS = 16;
@@ -56,22 +56,28 @@ public final class AdvertisementDispatcher {
     private final AdvertisementServices services;
     private final String interfaceName;
     private final IpFamily family;
-    private final @Nullable AdvertisementReceiver[] byVrid = new @Nullable AdvertisementReceiver[VRIDS];
+    private final @Nullable AdvertisementReceiver[] byVrid = new @Nullable AdvertisementReceiver[VRID_COUNT];
     /** Additional instances that use the ID of one in {@link #byVrid} with different unicast peers, which is rare. */
     private final List<AdvertisementReceiver> sharingVrid = new ArrayList<>();
 
     private final RejectCounter rejections = new RejectCounter();
     private final AddressClaimDispatcher claims;
+
+    /** Limits packets that belong to no local instance. In a flood, the kernel only passes the IDs in use here. */
     private final FloodLimiter strayLimiter;
+
     private boolean ownVridsOnly;
 
-    /** Limits rejected advertisements that have the id of a local instance. */
+    /** Limits rejected advertisements that have the ID of a local instance. In a flood, their sender is blocked. */
     private final FloodLimiter rejectionLimiter;
 
     private final Set<IpAddress> blockedSenders = new HashSet<>();
+
+    // The two halves of the last rejected sender's address, which avoid an allocation for each packet.
     private long lastRejectedHigh;
     private long lastRejectedLow;
-    private int instances;
+
+    private int instanceCount;
     private boolean unicastOnly;
     private boolean groupsChanged;
     private @Nullable RawSocket socket;
@@ -100,16 +106,17 @@ public final class AdvertisementDispatcher {
         } else {
             sharingVrid.add(instance);
         }
-        instances++;
+        instanceCount++;
         claims.attach(instance);
         groupsChanged = true;
-        filter();
+        updateKernelFilter();
     }
 
     /** Removes an instance; returns true if it was the last one. */
     public boolean detach(AdvertisementReceiver instance) {
         int vrid = instance.spec().virtualRouterId();
         if (!sharingVrid.remove(instance)) {
+            // Promote another instance with the same ID, if there is one.
             byVrid[vrid] = sharingVrid.stream()
                     .filter(other -> other.spec().virtualRouterId() == vrid)
                     .findFirst()
@@ -118,7 +125,7 @@ public final class AdvertisementDispatcher {
         }
         claims.detach(instance);
         groupsChanged = true;
-        return --instances == 0;
+        return --instanceCount == 0;
     }
 
     /** Opens, closes or reopens the socket to match the current link, which is null if the interface does not exist. */
@@ -137,11 +144,13 @@ public final class AdvertisementDispatcher {
             if (current == null) {
                 current = RawSocket.open(services.libc(), family, link.index());
                 socket = current;
-                watch = services.watches().watch(current.fd(), () -> read(/* fromOwnerSocket= */ false, BATCH));
+                watch = services.watches()
+                        .watch(current.fd(), () -> read(/* fromOwnerSocket= */ false, MAX_BATCH_PACKETS));
                 groupsChanged = true;
             }
             if (groupsChanged) {
-                unicastOnly = all().allMatch(instance -> instance.spec().transport() instanceof Transport.Unicast);
+                unicastOnly =
+                        receivers().allMatch(instance -> instance.spec().transport() instanceof Transport.Unicast);
                 current.setGroups(groups());
                 groupsChanged = false;
             }
@@ -156,7 +165,7 @@ public final class AdvertisementDispatcher {
      */
     private Set<IpAddress> groups() {
         Set<IpAddress> groups = new LinkedHashSet<>();
-        all().forEach(instance -> {
+        receivers().forEach(instance -> {
             if (instance.spec().transport() instanceof Transport.Multicast multicast) {
                 groups.add(multicast.group(family));
             } else {
@@ -166,7 +175,7 @@ public final class AdvertisementDispatcher {
         return groups;
     }
 
-    private Stream<AdvertisementReceiver> all() {
+    private Stream<AdvertisementReceiver> receivers() {
         return Stream.concat(Stream.of(byVrid).filter(Objects::nonNull), sharingVrid.stream());
     }
 
@@ -201,14 +210,16 @@ public final class AdvertisementDispatcher {
         if (open == null || ownerSocket != null || family != IpFamily.IPV4) {
             return;
         }
-        List<IpAddress> held = all().flatMap(instance -> instance.addresses().stream())
+        List<IpAddress> held = receivers()
+                .flatMap(instance -> instance.addresses().stream())
                 .map(VipAddress::address)
                 .filter(address -> address.family() == family && !blockedSenders.contains(address))
                 .toList();
         try {
             RawSocket opened = RawSocket.openForLocalSources(services.libc(), open.ifindex(), held);
             ownerSocket = opened;
-            ownerWatch = services.watches().watch(opened.fd(), () -> read(/* fromOwnerSocket= */ true, BATCH));
+            ownerWatch =
+                    services.watches().watch(opened.fd(), () -> read(/* fromOwnerSocket= */ true, MAX_BATCH_PACKETS));
         } catch (SystemCallException e) {
             // The next claim tries again.
             closeOwnerSocket();
@@ -227,9 +238,9 @@ public final class AdvertisementDispatcher {
         }
     }
 
-    /** Reads and dispatches the queued packets, up to {@value #BACKLOG}. */
+    /** Reads and dispatches the queued packets, up to {@value #MAX_DRAIN_PACKETS}. */
     public void drain() {
-        read(/* fromOwnerSocket= */ false, BACKLOG);
+        read(/* fromOwnerSocket= */ false, MAX_DRAIN_PACKETS);
     }
 
     private void read(boolean fromOwnerSocket, int limit) {
@@ -247,40 +258,42 @@ public final class AdvertisementDispatcher {
         }
     }
 
-    private void dispatch(long now, RawSocket from) {
-        ByteBuffer datagram = from.datagram();
+    private void dispatch(long now, RawSocket packet) {
+        ByteBuffer datagram = packet.datagram();
         // The instance checks the TTL, so that it also counts the rejection.
-        RejectReason rejection = from.readHeader();
+        RejectReason rejection = packet.readHeader();
         if (rejection != null) {
             reject(now, rejection, "a datagram of " + datagram.remaining() + " bytes");
             return;
         }
         int vrid = AdvertisementReader.peekVirtualRouterId(datagram);
         if (vrid < 0) {
-            reject(now, RejectReason.TRUNCATED, "from " + source(from));
+            reject(now, RejectReason.TRUNCATED, "from " + source(packet));
             return;
         }
         AdvertisementReceiver instance = byVrid[vrid];
         if (instance == null) {
+            // Unicast instances also join the multicast group, where the traffic of unrelated routers is no error.
             boolean overheard =
-                    unicastOnly && IpAddress.isMulticast(family, from.destinationHigh(), from.destinationLow());
+                    unicastOnly && IpAddress.isMulticast(family, packet.destinationHigh(), packet.destinationLow());
             if (overheard || ProbePacket.isProbe(datagram)) {
                 strayLimiter.countPacket(now);
             } else {
-                reject(now, RejectReason.UNKNOWN_VRID, vrid + " from " + source(from));
+                reject(now, RejectReason.UNKNOWN_VRID, vrid + " from " + source(packet));
             }
             return;
         }
         for (int i = 0; i < sharingVrid.size(); i++) {
             AdvertisementReceiver other = sharingVrid.get(i);
-            if (other.spec().virtualRouterId() == vrid && other.isAddressee(from)) {
+            if (other.spec().virtualRouterId() == vrid && other.isAddressee(packet)) {
                 instance = other;
             }
         }
-        long sourceHigh = from.sourceHigh();
-        long sourceLow = from.sourceLow();
-        boolean onLink = from.hopLimit() == Advertisement.HOP_LIMIT;
-        if (instance.received(now, from) != null && onLink) {
+        long sourceHigh = packet.sourceHigh();
+        long sourceLow = packet.sourceLow();
+        boolean onLink = packet.hopLimit() == Advertisement.HOP_LIMIT;
+        boolean rejected = instance.received(now, packet) != null;
+        if (rejected && onLink) {
             lastRejectedHigh = sourceHigh;
             lastRejectedLow = sourceLow;
             rejectionLimiter.countPacket(now);
@@ -293,30 +306,30 @@ public final class AdvertisementDispatcher {
      * without signed advertisements.
      */
     private void blockLastRejectedSender() {
-        boolean known = all().anyMatch(instance -> instance.mustNotBlock(lastRejectedHigh, lastRejectedLow));
-        if (!known && blockedSenders.size() < MAX_BLOCKED_SENDERS) {
+        boolean exempt = receivers().anyMatch(instance -> instance.mustNotBlock(lastRejectedHigh, lastRejectedLow));
+        if (!exempt && blockedSenders.size() < MAX_BLOCKED_SENDERS) {
             blockedSenders.add(new IpAddress(family, lastRejectedHigh, lastRejectedLow));
             // The next claim reopens the socket for the other claimants.
             closeOwnerSocket();
-            filter();
+            updateKernelFilter();
         }
     }
 
     private void unblockSenders() {
         blockedSenders.clear();
         closeOwnerSocket();
-        filter();
+        updateKernelFilter();
     }
 
     private void setOwnVridsOnly(boolean enabled) {
         ownVridsOnly = enabled;
-        filter();
+        updateKernelFilter();
     }
 
-    private void filter() {
+    private void updateKernelFilter() {
         RawSocket open = socket;
         if (open != null) {
-            int[] own = IntStream.range(0, VRIDS)
+            int[] own = IntStream.range(0, VRID_COUNT)
                     .filter(vrid -> byVrid[vrid] != null)
                     .toArray();
             open.setFilter(ownVridsOnly ? own : null, blockedSenders);
@@ -330,8 +343,8 @@ public final class AdvertisementDispatcher {
         }
     }
 
-    private IpAddress source(RawSocket from) {
-        return new IpAddress(family, from.sourceHigh(), from.sourceLow());
+    private IpAddress source(RawSocket packet) {
+        return new IpAddress(family, packet.sourceHigh(), packet.sourceLow());
     }
 
     /** Returns the counts of rejected packets that could not be attributed to an instance. */
@@ -361,7 +374,7 @@ public final class AdvertisementDispatcher {
     public interface AdvertisementReceiver extends ClaimReceiver {
         /** Handles a packet with this instance's virtual router ID, and returns why it was rejected, or null. */
         @Nullable
-        RejectReason received(long now, ReceivedDatagram from);
+        RejectReason received(long now, ReceivedDatagram packet);
 
         /** Returns whether the datagram is for this instance, when several share a virtual router ID. */
         boolean isAddressee(RawSocket datagram);

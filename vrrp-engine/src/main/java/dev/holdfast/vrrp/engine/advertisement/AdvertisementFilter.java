@@ -23,9 +23,15 @@ public final class AdvertisementFilter {
     private final VrrpVersion version;
     private final Authentication authentication;
     private final long intervalNanos;
+
+    /** The unicast peers, or null if the instance uses multicast. */
     private final Transport.Peer @Nullable [] peers;
+
     private final boolean peersOnly;
+
+    /** The multicast group, or null if the instance uses unicast. */
     private final @Nullable IpAddress group;
+
     private final ReceiveChecks checks;
     private final List<IpAddress> addresses;
     private final boolean hasExcluded;
@@ -48,36 +54,44 @@ public final class AdvertisementFilter {
     /**
      * Checks a packet's TTL and destination, its sender, its format, its settings and its signature, in that order.
      *
-     * @param known whether the sender is that of the last accepted advertisement
+     * @param knownSender whether the sender is that of the last accepted advertisement
      * @return why the packet was rejected, or null if it is valid and available from {@link #advertisement}
      */
     public @Nullable RejectReason read(
-            ReceivedDatagram from, boolean known, HostNetwork network, AdvertisementAuthenticator signer) {
-        long high = from.sourceHigh();
-        long low = from.sourceLow();
-        long toHigh = from.destinationHigh();
-        long toLow = from.destinationLow();
-        RejectReason rejection = checkPath(ownFamily, high, low, toHigh, toLow, from.hopLimit());
-        if (rejection == null && network.isHostAddress(from.ifindex(), ownFamily, high, low)) {
+            ReceivedDatagram datagram, boolean knownSender, HostNetwork network, AdvertisementAuthenticator signer) {
+        long sourceHigh = datagram.sourceHigh();
+        long sourceLow = datagram.sourceLow();
+        long destinationHigh = datagram.destinationHigh();
+        long destinationLow = datagram.destinationLow();
+        RejectReason rejection =
+                checkPath(ownFamily, sourceHigh, sourceLow, destinationHigh, destinationLow, datagram.hopLimit());
+        if (rejection == null && network.isHostAddress(datagram.ifindex(), ownFamily, sourceHigh, sourceLow)) {
             rejection = RejectReason.OWN_ADDRESS;
         }
         if (rejection == null) {
-            rejection = reader.read(from.datagram(), ownFamily, high, low, toHigh, toLow, signer.acceptsTrailers());
+            rejection = reader.read(
+                    datagram.datagram(),
+                    ownFamily,
+                    sourceHigh,
+                    sourceLow,
+                    destinationHigh,
+                    destinationLow,
+                    signer.acceptsTrailers());
         }
         if (rejection == null) {
-            rejection = check(reader, ownFamily, high, low, known);
+            rejection = check(reader, ownFamily, sourceHigh, sourceLow, knownSender);
         }
-        if (rejection == null && isUnexpectedMulticast(from) && reader.isForeignRouter(addresses)) {
+        if (rejection == null && isUnexpectedMulticast(datagram) && reader.isForeignRouter(addresses)) {
             // Even a peer may use this ID for an unrelated multicast router.
             rejection = RejectReason.FOREIGN_ROUTER;
         }
         // The signature comes last, because it is the most expensive check, and it updates the sequence numbers.
-        return rejection == null ? signer.verify(reader, high, low) : rejection;
+        return rejection == null ? signer.verify(reader, sourceHigh, sourceLow) : rejection;
     }
 
     /** Returns whether a packet was sent by multicast although this instance uses unicast. */
-    boolean isUnexpectedMulticast(ReceivedDatagram from) {
-        return peers != null && IpAddress.isMulticast(ownFamily, from.destinationHigh(), from.destinationLow());
+    boolean isUnexpectedMulticast(ReceivedDatagram datagram) {
+        return peers != null && IpAddress.isMulticast(ownFamily, datagram.destinationHigh(), datagram.destinationLow());
     }
 
     /** Returns the advertisement that {@link #read} has just accepted. */
@@ -94,6 +108,7 @@ public final class AdvertisementFilter {
     RejectReason checkPath(
             IpFamily family, long sourceHigh, long sourceLow, long destinationHigh, long destinationLow, int hopLimit) {
         Transport.Peer peer = peer(family, sourceHigh, sourceLow);
+        // A unicast instance that accepts senders other than its peers does so with any TTL.
         int nonPeerMin = peers == null || peersOnly ? Advertisement.HOP_LIMIT : 0;
         int min = peer == null ? nonPeerMin : peer.minHopLimit();
         int max = peer == null ? Advertisement.HOP_LIMIT : peer.maxHopLimit();
@@ -104,6 +119,7 @@ public final class AdvertisementFilter {
         if (wanted == null || (wanted.low() == destinationLow && wanted.high() == destinationHigh)) {
             return null;
         }
+        // A multicast instance never accepts another group, but accepts unicast packets unless it is strict.
         return checks.strict() || IpAddress.isMulticast(family, destinationHigh, destinationLow)
                 ? RejectReason.DESTINATION
                 : null;
@@ -112,13 +128,13 @@ public final class AdvertisementFilter {
     /**
      * Compares the reader's current message with the instance's configuration.
      *
-     * @param known whether the sender is that of the last accepted advertisement
+     * @param knownSender whether the sender is that of the last accepted advertisement
      * @return null if it fits, else VERSION, AUTH_TYPE, AUTH_DATA, ADVERTISEMENT_INTERVAL, UNKNOWN_PEER, ADDRESS_LIST
      *     or FOREIGN_ROUTER
      */
     @Nullable
     RejectReason check(
-            AdvertisementReader advertisement, IpFamily family, long sourceHigh, long sourceLow, boolean known) {
+            AdvertisementReader advertisement, IpFamily family, long sourceHigh, long sourceLow, boolean knownSender) {
         if (advertisement.version() != version) {
             return RejectReason.VERSION;
         }
@@ -134,21 +150,21 @@ public final class AdvertisementFilter {
         if (peersOnly && peer == null) {
             return RejectReason.UNKNOWN_PEER;
         }
-        if (!comparesAddresses(known)) {
+        if (!comparesAddresses(knownSender)) {
             return null;
         }
         if (checks.strict() && !addressesAgree(advertisement)) {
             return RejectReason.ADDRESS_LIST;
         }
-        return peer == null && isForeign(advertisement, known) ? RejectReason.FOREIGN_ROUTER : null;
+        return peer == null && isForeign(advertisement, knownSender) ? RejectReason.FOREIGN_ROUTER : null;
     }
 
     /**
      * Returns whether the advertisement comes from an unrelated virtual router. An instance with excluded addresses
      * keeps trusting a known sender, because those addresses are not advertised, and may be the only shared ones.
      */
-    private boolean isForeign(AdvertisementReader advertisement, boolean known) {
-        return !(known && hasExcluded) && advertisement.isForeignRouter(addresses);
+    private boolean isForeign(AdvertisementReader advertisement, boolean knownSender) {
+        return !(knownSender && hasExcluded) && advertisement.isForeignRouter(addresses);
     }
 
     /** Returns whether that address is one of the configured peers. */
@@ -172,8 +188,8 @@ public final class AdvertisementFilter {
     /**
      * Returns whether to compare the address list. This depends on whether the sender also sent the last advertisement.
      */
-    public boolean comparesAddresses(boolean known) {
-        return !(known && checks.skipKnownSender());
+    public boolean comparesAddresses(boolean knownSender) {
+        return !(knownSender && checks.skipKnownSender());
     }
 
     /** Returns whether the advertisement lists exactly the configured VIPs. */

@@ -24,7 +24,10 @@ public final class AdvertisementPublisher {
     /** Limits the challenges that stale or replayed packets trigger. */
     private static final int CHALLENGES_PER_INTERVAL = 8;
 
+    /** The position of the priority in an advertisement. */
     private static final int PRIORITY_OFFSET = 2;
+
+    private static final int RESIGNATION_PRIORITY = 0;
     private static final int LOWEST_PRIORITY = 1;
 
     private final AdvertisementDispatcher dispatcher;
@@ -35,7 +38,9 @@ public final class AdvertisementPublisher {
     private InstanceSpec spec;
     private long nextChallengeAtNanos = Long.MIN_VALUE;
 
+    /** The encoded advertisement for {@link #framesPriority} and {@link #framesIfindex}, or null if none is cached. */
     private @Nullable AdvertisementFrames frames;
+
     private int framesPriority;
     private int framesIfindex;
     private @Nullable AdvertisementFrames resignation;
@@ -64,9 +69,9 @@ public final class AdvertisementPublisher {
     }
 
     /** Applies a new spec for the same virtual router. */
-    public void configure(InstanceSpec changed) {
-        spec = changed;
-        signer.configure(changed);
+    public void configure(InstanceSpec next) {
+        spec = next;
+        signer.configure(next);
         forget();
     }
 
@@ -76,22 +81,22 @@ public final class AdvertisementPublisher {
 
     /** Encodes the advertisement and the resignation in advance, so that a failover does not wait for that. */
     public void prepare() {
-        IpAddress from = link.source();
-        if (from != null && link.canSend() && router.state() != VrrpState.INIT) {
-            frames(from, link.sendIfindex(), router.effectivePriority());
-            frames(from, link.sendIfindex(), 0);
+        IpAddress source = link.source();
+        if (source != null && link.canSend() && router.state() != VrrpState.INIT) {
+            cachedFrames(source, link.sendIfindex(), router.effectivePriority());
+            cachedFrames(source, link.sendIfindex(), RESIGNATION_PRIORITY);
         }
     }
 
     /** Sends an advertisement, unless the interface is unable to. */
     public void send(int priority) {
         RawSocket socket = link.socket();
-        IpAddress from = link.source();
-        if (socket == null || from == null || !link.canSend()) {
+        IpAddress source = link.source();
+        if (socket == null || source == null || !link.canSend()) {
             return;
         }
         bringUpVirtualMac();
-        transmit(socket, from, link.sendIfindex(), priority);
+        transmit(socket, source, link.sendIfindex(), priority);
     }
 
     /** Brings the virtual MAC up, if there is one. A MASTER needs it before its first advertisement. */
@@ -107,26 +112,26 @@ public final class AdvertisementPublisher {
      */
     public boolean sendTest() {
         RawSocket socket = link.socket();
-        IpAddress from = link.source();
-        if (socket == null || from == null || !link.canSend()) {
+        IpAddress source = link.source();
+        if (socket == null || source == null || !link.canSend()) {
             return false;
         }
-        transmit(socket, from, link.sendIfindex(), LOWEST_PRIORITY);
+        transmit(socket, source, link.sendIfindex(), LOWEST_PRIORITY);
         return consecutiveFailures == 0;
     }
 
     /** Sends a challenge to the MASTER, whose response distinguishes a wrong clock from a replay. */
     void challenge(long now) {
         RawSocket socket = dispatcher.socket();
-        IpAddress from = link.source();
+        IpAddress source = link.source();
         boolean takesPart = router.state() == VrrpState.BACKUP || router.state() == VrrpState.MASTER;
-        if (now < nextChallengeAtNanos || !takesPart || socket == null || from == null || !link.canSend()) {
+        if (now < nextChallengeAtNanos || !takesPart || socket == null || source == null || !link.canSend()) {
             return;
         }
         pauseChallenges(now);
         if (signer.challenge()) {
             // Never send this from the virtual MAC, because the switch would then forward the VIP's traffic here.
-            transmit(socket, from, socket.ifindex(), router.effectivePriority());
+            transmit(socket, source, socket.ifindex(), router.effectivePriority());
         }
     }
 
@@ -139,7 +144,7 @@ public final class AdvertisementPublisher {
         if (router.state() == VrrpState.MASTER
                 && !(resigned && signer.hasChallengedSinceLastAdvertisement())
                 && signer.respond()) {
-            send(resigned ? 0 : router.effectivePriority());
+            send(resigned ? RESIGNATION_PRIORITY : router.effectivePriority());
         }
     }
 
@@ -152,12 +157,12 @@ public final class AdvertisementPublisher {
     }
 
     /** Returns whether a packet matches this instance's last advertisement. Some switches reflect multicast packets. */
-    boolean isReflection(ReceivedDatagram from) {
+    boolean isReflection(ReceivedDatagram datagram) {
         IpAddress own = link.source();
-        ByteBuffer bytes = from.datagram();
+        ByteBuffer bytes = datagram.datagram();
         return own != null
-                && own.high() == from.sourceHigh()
-                && own.low() == from.sourceLow()
+                && own.high() == datagram.sourceHigh()
+                && own.low() == datagram.sourceLow()
                 && bytes.remaining() > PRIORITY_OFFSET
                 && Byte.toUnsignedInt(bytes.get(bytes.position() + PRIORITY_OFFSET)) == lastPriority;
     }
@@ -174,13 +179,13 @@ public final class AdvertisementPublisher {
 
     /** Sends an advertisement to every destination. It only counts as sent if none of them failed. */
     private void transmit(RawSocket socket, IpAddress source, int ifindex, int priority) {
-        AdvertisementFrames encoded = frames(source, ifindex, priority);
+        AdvertisementFrames encoded = cachedFrames(source, ifindex, priority);
         lastPriority = priority;
         int failures = encoded.send(socket, this::reportFailure);
         consecutiveFailures = failures > 0 && failures == encoded.destinations() ? consecutiveFailures + 1 : 0;
         if (failures == 0 && encoded.destinations() > 0) {
             sent++;
-            resignations += priority == 0 ? 1 : 0;
+            resignations += priority == RESIGNATION_PRIORITY ? 1 : 0;
         }
     }
 
@@ -197,10 +202,11 @@ public final class AdvertisementPublisher {
         return consecutiveFailures > RouterSettings.DEFAULT_DOWN_TIMER_ADVERTISEMENTS;
     }
 
-    private AdvertisementFrames frames(IpAddress source, int ifindex, int priority) {
-        if (priority == 0) {
+    /** Returns the cached advertisement, and encodes it first if necessary. */
+    private AdvertisementFrames cachedFrames(IpAddress source, int ifindex, int priority) {
+        if (priority == RESIGNATION_PRIORITY) {
             if (resignation == null) {
-                resignation = framesOf(source, ifindex, 0);
+                resignation = encode(source, ifindex, RESIGNATION_PRIORITY);
             }
             return resignation;
         }
@@ -209,7 +215,7 @@ public final class AdvertisementPublisher {
             if (current != null) {
                 current.close();
             }
-            current = framesOf(source, ifindex, priority);
+            current = encode(source, ifindex, priority);
             frames = current;
             framesPriority = priority;
             framesIfindex = ifindex;
@@ -217,7 +223,7 @@ public final class AdvertisementPublisher {
         return current;
     }
 
-    private AdvertisementFrames framesOf(IpAddress source, int ifindex, int priority) {
+    private AdvertisementFrames encode(IpAddress source, int ifindex, int priority) {
         AdvertisementFrames.Addressing addressing = switch (spec.transport()) {
             case Transport.Multicast multicast ->
                 new AdvertisementFrames.Addressing(
@@ -225,18 +231,18 @@ public final class AdvertisementPublisher {
                         List.of(multicast.group(spec.family())),
                         ifindex,
                         Advertisement.HOP_LIMIT,
-                        !spec.v3ChecksumAsV2(),
-                        false);
+                        /* pseudoHeader= */ !spec.v3ChecksumAsV2(),
+                        /* groupInChecksum= */ false);
             case Transport.Unicast unicast ->
                 new AdvertisementFrames.Addressing(
                         source,
-                        // All hosts may have the same list: this one's own address is no peer.
+                        // Skip this host's own address, because all hosts may share the same peer list.
                         unicast.peerAddresses().stream()
                                 .filter(peer -> !peer.equals(source))
                                 .toList(),
                         ifindex,
                         unicast.hopLimit(),
-                        !spec.v3ChecksumAsV2(),
+                        /* pseudoHeader= */ !spec.v3ChecksumAsV2(),
                         unicast.oldChecksum());
         };
         return new AdvertisementFrames(spec.advertisement(priority), addressing, signer.hmac());

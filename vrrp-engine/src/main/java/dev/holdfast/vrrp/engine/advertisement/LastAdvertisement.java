@@ -12,8 +12,8 @@ public final class LastAdvertisement {
     private final IpFamily family;
     private boolean received;
     private long atNanos;
-    private long high;
-    private long low;
+    private long senderHigh;
+    private long senderLow;
     private int priority;
     private long count;
     private long resignations;
@@ -23,21 +23,21 @@ public final class LastAdvertisement {
     }
 
     /** Records the time, sender and priority of an advertisement. */
-    public void remember(long at, long sourceHigh, long sourceLow, int advertised) {
+    public void remember(long at, long sourceHigh, long sourceLow, int advertisedPriority) {
         received = true;
         atNanos = at;
-        high = sourceHigh;
-        low = sourceLow;
-        priority = advertised;
+        senderHigh = sourceHigh;
+        senderLow = sourceLow;
+        priority = advertisedPriority;
         count++;
-        if (advertised == 0) {
+        if (advertisedPriority == 0) {
             resignations++;
         }
     }
 
     /** Returns whether the last advertisement came from this address. */
     public boolean isFrom(long sourceHigh, long sourceLow) {
-        return received && high == sourceHigh && low == sourceLow;
+        return received && senderHigh == sourceHigh && senderLow == sourceLow;
     }
 
     /** Returns the number of accepted advertisements. */
@@ -57,7 +57,7 @@ public final class LastAdvertisement {
 
     /** Returns the sender, or the unspecified address if there was no advertisement. */
     public IpAddress from() {
-        return new IpAddress(family, high, low);
+        return new IpAddress(family, senderHigh, senderLow);
     }
 
     /** Returns the sender, or empty if there was no advertisement. */

@@ -28,11 +28,26 @@ import java.util.Set;
  * send a packet or change the host.
  */
 public final class NetworkScan {
-    private static final long PAUSE_MILLIS = 10;
-    /** The packet type of an advertisement, which is in the lower half of the first byte in every version. */
-    private static final int ADVERTISEMENT = 1;
+    private static final long POLL_INTERVAL_MILLIS = 10;
 
-    private static final int HEADER = 8;
+    // The header of an advertisement: RFC 3768 section 5.1 for version 2, and RFC 9568 section 5.1 for version 3.
+    private static final int HEADER_BYTES = 8;
+    private static final int VRID_OFFSET = 1;
+    private static final int PRIORITY_OFFSET = 2;
+    private static final int ADDRESS_COUNT_OFFSET = 3;
+    private static final int V2_AUTH_TYPE_OFFSET = 4;
+    private static final int V2_INTERVAL_OFFSET = 5;
+    private static final int V3_INTERVAL_OFFSET = 4;
+    private static final int V3_INTERVAL_MASK = 0x0FFF;
+    private static final long V3_INTERVAL_UNIT_MILLIS = 10;
+
+    // The first byte has the version in its upper half, and the packet type in its lower half.
+    private static final int VERSION_SHIFT = 4;
+    private static final int TYPE_MASK = 0x0F;
+    private static final int TYPE_ADVERTISEMENT = 1;
+
+    private static final int AUTH_TYPE_NONE = 0;
+    private static final int AUTH_TYPE_PASSWORD = 1;
 
     /** The maximum number of routers to report, which bounds the memory that forged packets can use. */
     static final int MAX_OBSERVED = 1024;
@@ -86,9 +101,13 @@ public final class NetworkScan {
             Set<ObservedAdvertisement> observed = new HashSet<>();
             long end = System.nanoTime() + duration.toNanos();
             while (System.nanoTime() < end) {
-                if (socket.receive() < 0) {
-                    Thread.sleep(PAUSE_MILLIS);
-                } else if (socket.readHeader() == null) {
+                boolean received = socket.receive() >= 0;
+                if (!received) {
+                    Thread.sleep(POLL_INTERVAL_MILLIS);
+                    continue;
+                }
+                boolean validIpHeader = socket.readHeader() == null;
+                if (validIpHeader) {
                     IpAddress source = new IpAddress(family, socket.sourceHigh(), socket.sourceLow());
                     boolean unicast = !IpAddress.isMulticast(family, socket.destinationHigh(), socket.destinationLow());
                     read(source, unicast, socket.hopLimit(), socket.datagram(), observed);
@@ -103,48 +122,76 @@ public final class NetworkScan {
     /** Parses an advertisement more leniently than the engine does, because the scan must also find invalid ones. */
     static void read(
             IpAddress source, boolean unicast, int hopLimit, ByteBuffer message, Set<ObservedAdvertisement> observed) {
-        int start = message.position();
         if (observed.size() == MAX_OBSERVED
-                || message.remaining() < HEADER
-                || (message.get(start) & 0xF) != ADVERTISEMENT) {
+                || message.remaining() < HEADER_BYTES
+                || (headerByte(message, 0) & TYPE_MASK) != TYPE_ADVERTISEMENT) {
             return;
         }
-        int size = source.family().addressBytes();
-        int count = Math.min(message.get(start + 3) & 0xFF, (message.remaining() - HEADER) / size);
+        int bodyStart = message.position() + HEADER_BYTES;
+        int bodyBytes = message.remaining() - HEADER_BYTES;
+        int addressBytes = source.family().addressBytes();
+        // The header may claim more addresses than the packet contains.
+        int addressCount = Math.min(headerByte(message, ADDRESS_COUNT_OFFSET), bodyBytes / addressBytes);
         Set<IpAddress> addresses = new HashSet<>();
-        for (int i = 0; i < count; i++) {
-            byte[] address = new byte[size];
-            message.get(start + HEADER + i * size, address);
+        for (int i = 0; i < addressCount; i++) {
+            byte[] address = new byte[addressBytes];
+            message.get(bodyStart + i * addressBytes, address);
             addresses.add(IpAddress.of(address));
         }
-        int version = (message.get(start) & 0xFF) >>> 4;
-        int fourth = message.get(start + 4) & 0xFF;
-        int fifth = message.get(start + 5) & 0xFF;
-        Duration interval =
-                version == 2 ? Duration.ofSeconds(fifth) : Duration.ofMillis(10L * ((fourth & 0xF) << 8 | fifth));
-        byte[] trailer = new byte[message.remaining() - HEADER - count * size];
-        message.get(start + HEADER + count * size, trailer);
-        Optional<Authentication> authentication = authentication(version == 2 ? fourth : 0, version, trailer);
+        byte[] trailer = new byte[bodyBytes - addressCount * addressBytes];
+        message.get(bodyStart + addressCount * addressBytes, trailer);
+
+        int version = headerByte(message, 0) >>> VERSION_SHIFT;
+        int authType = version == 2 ? headerByte(message, V2_AUTH_TYPE_OFFSET) : AUTH_TYPE_NONE;
         observed.add(new ObservedAdvertisement(
                 source,
-                message.get(start + 1) & 0xFF,
-                message.get(start + 2) & 0xFF,
+                headerByte(message, VRID_OFFSET),
+                headerByte(message, PRIORITY_OFFSET),
                 addresses,
-                new ObservedAdvertisement.Settings(version, interval, authentication, unicast, hopLimit)));
+                new ObservedAdvertisement.Settings(
+                        version,
+                        interval(message, version),
+                        authentication(authType, version, trailer),
+                        unicast,
+                        hopLimit)));
     }
 
-    /** @param trailer the bytes after the addresses: a password or zeros in version 2, then any signature */
-    private static Optional<Authentication> authentication(int type, int version, byte[] trailer) {
-        if (trailer.length != (version == 2 ? Authentication.Pass.LENGTH : 0)) {
+    private static int headerByte(ByteBuffer message, int offset) {
+        return Byte.toUnsignedInt(message.get(message.position() + offset));
+    }
+
+    private static Duration interval(ByteBuffer message, int version) {
+        if (version == 2) {
+            return Duration.ofSeconds(headerByte(message, V2_INTERVAL_OFFSET));
+        }
+        int field =
+                (headerByte(message, V3_INTERVAL_OFFSET) << Byte.SIZE) | headerByte(message, V3_INTERVAL_OFFSET + 1);
+        return Duration.ofMillis((field & V3_INTERVAL_MASK) * V3_INTERVAL_UNIT_MILLIS);
+    }
+
+    /**
+     * Returns the authentication that another router must be configured with.
+     *
+     * @param trailer the bytes after the addresses: a password or zeros in version 2, then any signature
+     * @return {@link Authentication.None} if the sender uses none, or empty if it uses one that cannot be copied into a
+     *     configuration, such as a signature
+     */
+    private static Optional<Authentication> authentication(int authType, int version, byte[] trailer) {
+        int unsignedTrailerBytes = version == 2 ? Authentication.Pass.LENGTH : 0;
+        if (trailer.length != unsignedTrailerBytes) {
             return Optional.empty();
         }
-        if (type == 0) {
+        if (authType == AUTH_TYPE_NONE) {
             return Optional.of(new Authentication.None());
         }
+        if (authType != AUTH_TYPE_PASSWORD) {
+            return Optional.empty();
+        }
+        // A password is padded with zeros, so a leading zero means that it is empty.
+        boolean isEmpty = trailer[0] == 0;
         Authentication.Pass password = new Authentication.Pass(new String(trailer, StandardCharsets.UTF_8));
         // A long password is truncated to eight bytes, possibly within a character, and then cannot be written as text.
-        return type == 1 && trailer[0] != 0 && Arrays.equals(password.data(), trailer)
-                ? Optional.of(password)
-                : Optional.empty();
+        boolean isText = Arrays.equals(password.data(), trailer);
+        return !isEmpty && isText ? Optional.of(password) : Optional.empty();
     }
 }

@@ -31,7 +31,7 @@ public record ObservedAdvertisement(
             int version, Duration interval, Optional<Authentication> authentication, boolean unicast, int hopLimit) {
         /** The defaults: version 2, a 1 s interval, no password, and multicast. */
         public static final Settings DEFAULT =
-                new Settings(2, Duration.ofSeconds(1), Optional.of(new Authentication.None()), false);
+                new Settings(2, Duration.ofSeconds(1), Optional.of(new Authentication.None()), /* unicast= */ false);
 
         /** Creates settings with the standard hop limit of 255. */
         public Settings(int version, Duration interval, Optional<Authentication> authentication, boolean unicast) {

@@ -40,12 +40,12 @@ public final class RejectCounter {
 
     /** Returns the nonzero counts. */
     public Map<RejectReason, Long> counts() {
-        Map<RejectReason, Long> seen = new EnumMap<>(RejectReason.class);
+        Map<RejectReason, Long> nonzero = new EnumMap<>(RejectReason.class);
         counters.forEach((reason, counter) -> {
             if (counter.count > 0) {
-                seen.put(reason, counter.count);
+                nonzero.put(reason, counter.count);
             }
         });
-        return seen;
+        return nonzero;
     }
 }

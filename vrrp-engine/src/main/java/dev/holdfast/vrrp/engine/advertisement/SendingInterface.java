@@ -23,13 +23,16 @@ public final class SendingInterface {
 
     private final AdvertisementServices services;
     private final AdvertisementDispatcher dispatcher;
-    private final @Nullable VirtualMacLink virtual;
+
+    /** The macvlan interface, or null if the instance uses no virtual MAC. */
+    private final @Nullable VirtualMacLink virtualMac;
+
     private int ifindex;
     private @Nullable IpAddress source;
     private @Nullable String fault;
     private boolean sendingImpossible;
     /** The address owner's VIPs that have been seen as this host's own addresses. */
-    private final Set<IpAddress> own = new HashSet<>();
+    private final Set<IpAddress> ownAddresses = new HashSet<>();
 
     private long retryAtNanos = Long.MAX_VALUE;
 
@@ -37,24 +40,24 @@ public final class SendingInterface {
     public SendingInterface(AdvertisementServices services, AdvertisementDispatcher dispatcher, InstanceSpec spec) {
         this.services = services;
         this.dispatcher = dispatcher;
-        this.virtual =
+        this.virtualMac =
                 spec.virtualMac().map(mac -> new VirtualMacLink(services, mac)).orElse(null);
     }
 
     /** Returns the index of the default interface for the VIPs, or 0 if it does not exist. */
     public int ifindex() {
-        return virtual == null ? ifindex : virtual.ifindex();
+        return virtualMac == null ? ifindex : virtualMac.ifindex();
     }
 
     /** Returns the socket for sending advertisements, or null if none is open. */
     public @Nullable RawSocket socket() {
-        RawSocket ofVirtual = virtual == null ? null : virtual.socket();
+        RawSocket ofVirtual = virtualMac == null ? null : virtualMac.socket();
         return ofVirtual != null ? ofVirtual : dispatcher.socket();
     }
 
     /** Returns the index of the interface on which advertisements are sent. */
     public int sendIfindex() {
-        return virtual == null || virtual.socket() == null ? ifindex : virtual.ifindex();
+        return virtualMac == null || virtualMac.socket() == null ? ifindex : virtualMac.ifindex();
     }
 
     /**
@@ -63,20 +66,20 @@ public final class SendingInterface {
      * @return 0, or -errno
      */
     public int bringUp() {
-        return virtual == null ? 0 : virtual.bringUp();
+        return virtualMac == null ? 0 : virtualMac.bringUp();
     }
 
     /** Brings the virtual MAC down, if there is one. */
     public void bringDown() {
-        if (virtual != null) {
-            virtual.bringDown();
+        if (virtualMac != null) {
+            virtualMac.bringDown();
         }
     }
 
     /** Removes the virtual MAC, if there is one. */
     public void close() {
-        if (virtual != null) {
-            virtual.close();
+        if (virtualMac != null) {
+            virtualMac.close();
         }
     }
 
@@ -116,25 +119,25 @@ public final class SendingInterface {
         dispatcher.updateLink(link);
         // Retry periodically, because no event reports that file descriptors or memory are available again.
         retryAtNanos = dispatcher.isComplete() ? Long.MAX_VALUE : now + RETRY_NANOS;
-        if (virtual != null) {
-            int before = virtual.ifindex();
-            virtual.updateLink(link, spec);
-            changed |= virtual.ifindex() != before;
+        if (virtualMac != null) {
+            int before = virtualMac.ifindex();
+            virtualMac.updateLink(link, spec);
+            changed |= virtualMac.ifindex() != before;
             // Poll the macvlan, because no event reports a change of its sysctl settings.
             retryAtNanos = now + RETRY_NANOS;
         }
-        IpAddress found = link == null ? null : chooseSource(spec, link);
-        fault = interfaceFault(spec, link, found);
+        IpAddress newSource = link == null ? null : chooseSource(spec, link);
+        fault = interfaceFault(spec, link, newSource);
         sendingImpossible = link == null
                 || LinkState.of(link) != LinkState.UP
-                || (fault != null && !hasLostOnlySource(spec, found));
+                || (fault != null && !hasLostOnlySource(spec, newSource));
         if (fault == null) {
             fault = otherLinkFault(spec);
         }
-        String gone = ownAddressFault(spec);
-        fault = fault == null ? gone : fault;
-        if (found != null && !found.equals(source)) {
-            source = found;
+        String addressRemoved = ownAddressFault(spec);
+        fault = fault == null ? addressRemoved : fault;
+        if (newSource != null && !newSource.equals(source)) {
+            source = newSource;
             changed = true;
         }
         return changed;
@@ -144,30 +147,27 @@ public final class SendingInterface {
      * Returns whether the only fault is that the source address is gone. The instance can then still resign from that
      * address, because a multicast advertisement needs no route.
      */
-    private boolean hasLostOnlySource(InstanceSpec spec, @Nullable IpAddress found) {
-        return found == null
+    private boolean hasLostOnlySource(InstanceSpec spec, @Nullable IpAddress newSource) {
+        return newSource == null
                 && source != null
                 && spec.family() == IpFamily.IPV4
                 && spec.transport() instanceof Transport.Multicast
                 && dispatcher.fault() == null;
     }
 
-    private @Nullable String interfaceFault(InstanceSpec spec, @Nullable Link link, @Nullable IpAddress found) {
+    private @Nullable String interfaceFault(InstanceSpec spec, @Nullable Link link, @Nullable IpAddress newSource) {
         String name = spec.interfaceName();
-        String broken = linkFault(name, link);
+        String linkFault = linkFault(name, link);
         // A direct cable to the other host has no carrier when that host is down.
-        if (broken != null && (link == null || spec.followsInterface())) {
-            return broken;
+        if (linkFault != null && (link == null || spec.followsInterface())) {
+            return linkFault;
         }
-        if (found == null) {
-            String family = spec.family() == IpFamily.IPV4
-                    ? "IPv4"
-                    : usesLinkLocalSource(spec) ? "link-local IPv6" : "global IPv6";
+        if (newSource == null) {
             return spec.transport()
                     .source()
-                    .or(() -> Optional.ofNullable(source).filter(last -> isListed(spec, last)))
+                    .or(() -> Optional.ofNullable(source).filter(last -> isInPeerList(spec, last)))
                     .map(configured -> "source address " + configured + " is not on this host")
-                    .orElse("interface " + name + " has no " + family
+                    .orElse("interface " + name + " has no " + describeSourceKind(spec)
                             + " address of its own to send advertisements from");
         }
         return dispatcher.fault();
@@ -180,26 +180,27 @@ public final class SendingInterface {
      */
     private @Nullable String ownAddressFault(InstanceSpec spec) {
         if (spec.priority() != RouterSettings.OWNER_PRIORITY) {
-            own.clear();
+            ownAddresses.clear();
             return null;
         }
         boolean hasOwn = false;
-        String gone = null;
+        String addressRemoved = null;
         for (VipAddress vip : spec.addresses()) {
             List<HostAddress> entries = services.network().find(ifindex, vip.address());
             if (entries.stream().anyMatch(entry -> !entry.isManaged())) {
-                own.add(vip.address());
+                ownAddresses.add(vip.address());
                 hasOwn = true;
-            } else if (entries.isEmpty() && own.contains(vip.address())) {
-                gone = "this host's own address " + vip.address() + " was removed from " + spec.interfaceName();
+            } else if (entries.isEmpty() && ownAddresses.contains(vip.address())) {
+                addressRemoved =
+                        "this host's own address " + vip.address() + " was removed from " + spec.interfaceName();
             }
         }
-        return hasOwn ? null : gone;
+        return hasOwn ? null : addressRemoved;
     }
 
     /** Returns the fault of the virtual MAC or of a VIP's separate device, or null. */
     private @Nullable String otherLinkFault(InstanceSpec spec) {
-        String ofVirtual = virtual == null ? null : virtual.fault();
+        String ofVirtual = virtualMac == null ? null : virtualMac.fault();
         return ofVirtual == null ? deviceFault(spec) : ofVirtual;
     }
 
@@ -231,9 +232,16 @@ public final class SendingInterface {
         };
     }
 
-    private static boolean isListed(InstanceSpec spec, @Nullable IpAddress address) {
+    private static boolean isInPeerList(InstanceSpec spec, @Nullable IpAddress address) {
         return spec.transport() instanceof Transport.Unicast unicast
                 && unicast.peers().stream().anyMatch(peer -> peer.address().equals(address));
+    }
+
+    private static String describeSourceKind(InstanceSpec spec) {
+        if (spec.family() == IpFamily.IPV4) {
+            return "IPv4";
+        }
+        return usesLinkLocalSource(spec) ? "link-local IPv6" : "global IPv6";
     }
 
     private static boolean usesLinkLocalSource(InstanceSpec spec) {
@@ -255,30 +263,42 @@ public final class SendingInterface {
                     ? address
                     : null;
         }
-        IpAddress first = null;
-        IpAddress virtual = null;
+        IpAddress best = null;
+        IpAddress firstVip = null;
         for (HostAddress entry : services.network().addresses(link.index(), spec.family())) {
             IpAddress address = entry.address();
-            // A DHCP client without a lease assigns itself a link-local address, which unicast peers would reject.
-            boolean fits = spec.family() == IpFamily.IPV4
-                    ? !address.isLinkLocal() || usesLinkLocalSource(spec)
-                    : (address.isLinkLocal() == usesLinkLocalSource(spec)
-                            && (entry.flags() & HostAddress.IFA_F_SECONDARY) == 0);
-            if (!fits || !entry.isUsable() || entry.isManaged()) {
+            if (!hasSuitableScope(spec, entry) || !entry.isUsable() || entry.isManaged()) {
                 continue;
             }
             if (services.isVirtual().test(link.name(), address)) {
-                virtual = virtual == null ? address : virtual;
-            } else if (isListed(spec, address) && (address.equals(source) || !isListed(spec, first))) {
-                first = address;
-            } else if (first == null || (address.equals(source) && !isListed(spec, first))) {
-                first = address;
+                firstVip = firstVip == null ? address : firstVip;
+            } else if (isBetterSource(spec, address, best)) {
+                best = address;
             }
         }
-        if (isListed(spec, source) && !isListed(spec, first) && !isListed(spec, virtual)) {
+        if (isInPeerList(spec, source) && !isInPeerList(spec, best) && !isInPeerList(spec, firstVip)) {
             // The peers know this host only by the address that is gone.
             return null;
         }
-        return first != null || spec.priority() != RouterSettings.OWNER_PRIORITY ? first : virtual;
+        return best == null && spec.priority() == RouterSettings.OWNER_PRIORITY ? firstVip : best;
+    }
+
+    private static boolean hasSuitableScope(InstanceSpec spec, HostAddress entry) {
+        boolean linkLocal = entry.address().isLinkLocal();
+        if (spec.family() == IpFamily.IPV4) {
+            // A DHCP client without a lease assigns itself a link-local address, which unicast peers would reject.
+            return !linkLocal || usesLinkLocalSource(spec);
+        }
+        boolean temporary = (entry.flags() & HostAddress.IFA_F_SECONDARY) != 0;
+        return linkLocal == usesLinkLocalSource(spec) && !temporary;
+    }
+
+    /** Prefers an address in the peer list and, among equals, the current source. */
+    private boolean isBetterSource(InstanceSpec spec, IpAddress candidate, @Nullable IpAddress best) {
+        boolean isCurrent = candidate.equals(source);
+        if (isInPeerList(spec, candidate)) {
+            return isCurrent || !isInPeerList(spec, best);
+        }
+        return best == null || (isCurrent && !isInPeerList(spec, best));
     }
 }
