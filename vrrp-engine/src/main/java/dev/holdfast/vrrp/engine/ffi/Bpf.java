@@ -28,6 +28,8 @@ public final class Bpf {
     public static final int NETWORK_HEADER = -0x100000;
 
     private static final int RETURN = 0x06;
+
+    /** A filter returns the number of bytes to keep, and this is more than any packet has. */
     private static final int ALL_BYTES = 0x40000;
 
     /** The instruction that accepts the whole packet. */
@@ -47,10 +49,20 @@ public final class Bpf {
         return instruction(code, 0, 0, offset);
     }
 
+    /** Encodes a jump over the next {@code count} instructions, taken if the accumulator differs from the value. */
+    public static long skipUnlessEqual(int value, int count) {
+        return instruction(JUMP_IF_EQUAL, 0, count, value);
+    }
+
+    /** Encodes a jump over the next {@code count} instructions, taken if the accumulator equals the value. */
+    public static long skipIfEqual(int value, int count) {
+        return instruction(JUMP_IF_EQUAL, count, 0, value);
+    }
+
     /** Ends a program: the packet passes if the accumulator holds one of the values, and is dropped otherwise. */
     public static long[] passOnly(LongStream.Builder program, int[] values) {
         for (int value : values) {
-            program.add(instruction(JUMP_IF_EQUAL, 0, 1, value)).add(PASS);
+            program.add(skipUnlessEqual(value, 1)).add(PASS);
         }
         return program.add(DROP).build().toArray();
     }
@@ -62,10 +74,10 @@ public final class Bpf {
     public static void endIfEqual(LongStream.Builder program, int offset, byte[] bytes, long verdict) {
         IntBuffer words = ByteBuffer.wrap(bytes).asIntBuffer();
         for (int i = 0; i < words.limit(); i++) {
-            // At the first word that differs, jump past the verdict.
-            int rest = 2 * (words.limit() - 1 - i) + 1;
+            // At the first word that differs, jump past the verdict. Each remaining word has a load and a jump.
+            int remainingWords = words.limit() - 1 - i;
             program.add(load(LOAD_WORD, offset + Integer.BYTES * i));
-            program.add(instruction(JUMP_IF_EQUAL, 0, rest, words.get(i)));
+            program.add(skipUnlessEqual(words.get(i), 2 * remainingWords + 1));
         }
         program.add(verdict);
     }

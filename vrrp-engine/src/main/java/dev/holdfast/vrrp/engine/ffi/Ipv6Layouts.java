@@ -41,9 +41,11 @@ public final class Ipv6Layouts {
             JAVA_INT.withName("ipi6_ifindex"),
             MemoryLayout.paddingLayout(4));
 
-    private static final long CMSG_HEADER = 16;
+    private static final long CMSG_HEADER_BYTES = 16;
     private static final long PKTINFO_BYTES = 20;
-    private static final long CMSG_PKTINFO_LENGTH = CMSG_HEADER + PKTINFO_BYTES;
+    private static final long CMSG_PKTINFO_LENGTH = CMSG_HEADER_BYTES + PKTINFO_BYTES;
+
+    // The byte offsets of struct fields, named as in C. A literal offset of 0 is the first field.
     private static final long SIN6_ADDR = SOCKADDR_IN6.byteOffset(groupElement("sin6_addr"));
     private static final long SIN6_SCOPE_ID = SOCKADDR_IN6.byteOffset(groupElement("sin6_scope_id"));
     private static final long MR_INTERFACE = IPV6_MREQ.byteOffset(groupElement("ipv6mr_interface"));
@@ -51,7 +53,7 @@ public final class Ipv6Layouts {
     private static final long CMSG_TYPE = CMSG_PKTINFO.byteOffset(groupElement("cmsg_type"));
     private static final long IPI6_IFINDEX = CMSG_PKTINFO.byteOffset(groupElement("ipi6_ifindex"));
 
-    private static final int MAX_HOP_LIMIT = 255;
+    private static final int SOCKET_HOP_LIMIT = 255;
 
     private Ipv6Layouts() {}
 
@@ -59,7 +61,7 @@ public final class Ipv6Layouts {
     public static MemorySegment sockaddr(SegmentAllocator allocator, long high, long low, int ifindex) {
         MemorySegment address = allocator.allocate(SOCKADDR_IN6);
         address.set(JAVA_SHORT, 0, (short) Linux.AF_INET6);
-        put(address, SIN6_ADDR, high, low);
+        putIpv6(address, SIN6_ADDR, high, low);
         address.set(JAVA_INT, SIN6_SCOPE_ID, ifindex);
         return address;
     }
@@ -77,7 +79,7 @@ public final class Ipv6Layouts {
     /** Allocates the request to join or leave a multicast group on an interface. */
     public static MemorySegment mreq(SegmentAllocator allocator, long high, long low, int ifindex) {
         MemorySegment membership = allocator.allocate(IPV6_MREQ);
-        put(membership, 0, high, low);
+        putIpv6(membership, 0, high, low);
         membership.set(JAVA_INT, MR_INTERFACE, ifindex);
         return membership;
     }
@@ -99,21 +101,21 @@ public final class Ipv6Layouts {
             long sourceLow,
             int ifindex,
             int hopLimit) {
-        boolean usual = hopLimit == MAX_HOP_LIMIT;
-        MemorySegment control =
-                arena.allocate(CMSG_PKTINFO.byteSize() + (usual ? 0 : Layouts.CMSG_INT.byteSize()), Long.BYTES);
+        boolean defaultHopLimit = hopLimit == SOCKET_HOP_LIMIT;
+        MemorySegment control = arena.allocate(
+                CMSG_PKTINFO.byteSize() + (defaultHopLimit ? 0 : Layouts.CMSG_INT.byteSize()), Long.BYTES);
         control.set(JAVA_LONG, 0, CMSG_PKTINFO_LENGTH);
         control.set(JAVA_INT, CMSG_LEVEL, Linux.IPPROTO_IPV6);
         control.set(JAVA_INT, CMSG_TYPE, Linux.IPV6_PKTINFO);
-        put(control, CMSG_HEADER, sourceHigh, sourceLow);
+        putIpv6(control, CMSG_HEADER_BYTES, sourceHigh, sourceLow);
         control.set(JAVA_INT, IPI6_IFINDEX, ifindex);
-        if (!usual) {
+        if (!defaultHopLimit) {
             Layouts.putCmsgInt(control, CMSG_PKTINFO.byteSize(), Linux.IPPROTO_IPV6, Linux.IPV6_HOPLIMIT, hopLimit);
         }
         return Layouts.message(arena, data, destination, control);
     }
 
-    private static void put(MemorySegment segment, long offset, long high, long low) {
+    private static void putIpv6(MemorySegment segment, long offset, long high, long low) {
         segment.set(NETWORK_LONG, offset, high);
         segment.set(NETWORK_LONG, offset + Long.BYTES, low);
     }

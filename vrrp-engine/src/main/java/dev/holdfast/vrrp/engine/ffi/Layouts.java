@@ -106,6 +106,7 @@ public final class Layouts {
     public static final StructLayout SOCK_FPROG = MemoryLayout.structLayout(
             JAVA_SHORT.withName("len"), MemoryLayout.paddingLayout(6), ADDRESS.withName("filter"));
 
+    // The byte offsets of struct fields, named as in C. A literal offset of 0 is the first field.
     private static final long FILTER = SOCK_FPROG.byteOffset(groupElement("filter"));
     private static final long SIN_ADDR = SOCKADDR_IN.byteOffset(groupElement("sin_addr"));
     private static final long SLL_PROTOCOL = SOCKADDR_LL.byteOffset(groupElement("sll_protocol"));
@@ -188,8 +189,9 @@ public final class Layouts {
         }
         MemorySegment address = allocator.allocate(length, SOCKADDR_UN.byteAlignment());
         address.set(JAVA_SHORT, 0, (short) Linux.AF_UNIX);
-        int first = isAbstract ? 1 : 0;
-        MemorySegment.copy(path, first, address, JAVA_BYTE, SUN_PATH + first, path.length - first);
+        // Skipping the @ leaves the zero byte in its place.
+        int skipped = isAbstract ? 1 : 0;
+        MemorySegment.copy(path, skipped, address, JAVA_BYTE, SUN_PATH + skipped, path.length - skipped);
         return address;
     }
 

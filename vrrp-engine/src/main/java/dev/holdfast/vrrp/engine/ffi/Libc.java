@@ -22,38 +22,39 @@ public final class Libc {
     private static final StructLayout CALL_STATE = Linker.Option.captureStateLayout();
     private static final long ERRNO_OFFSET = CALL_STATE.byteOffset(MemoryLayout.PathElement.groupElement("errno"));
 
-    /**
-     * All functions are linked with one of three signatures, because the JVM generates code for each signature, which
-     * costs time and memory at every start. This is safe on both supported architectures: they pass up to six integers
-     * or pointers in registers, an int is the lower half of a register, and a function ignores extra arguments.
-     */
-    private static final FunctionDescriptor ON_BUFFERS =
+    // All functions are linked with one of three signatures, because the JVM generates code for each signature, which
+    // costs time and memory at every start. This is safe on both supported architectures: they pass up to six integers
+    // or pointers in registers, an int is the lower half of a register, and a function ignores extra arguments.
+
+    /** The signature of sendto(2): descriptor, buffer, length, flags, address and address length. */
+    private static final FunctionDescriptor BUFFER_SIGNATURE =
             FunctionDescriptor.of(JAVA_LONG, JAVA_LONG, ADDRESS, JAVA_LONG, JAVA_LONG, ADDRESS, JAVA_LONG);
 
-    private static final FunctionDescriptor ON_NUMBERS =
+    /** The signature of setsockopt(2): three integers, a buffer and its length. */
+    private static final FunctionDescriptor OPTION_SIGNATURE =
             FunctionDescriptor.of(JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG, ADDRESS, JAVA_LONG);
 
     /**
      * The signature for calls that do not capture errno. Capturing allocates a small object for each call, which would
      * add up in a packet flood.
      */
-    private static final FunctionDescriptor WITHOUT_ERRNO =
+    private static final FunctionDescriptor NO_ERRNO_SIGNATURE =
             FunctionDescriptor.of(JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG);
 
-    private static final MethodHandle BIND = link("bind", ON_BUFFERS);
-    private static final MethodHandle CONNECT = link("connect", ON_BUFFERS);
-    private static final MethodHandle GETSOCKNAME = link("getsockname", ON_BUFFERS);
-    private static final MethodHandle SENDTO = link("sendto", ON_BUFFERS);
-    private static final MethodHandle SENDMSG = link("sendmsg", ON_BUFFERS);
-    private static final MethodHandle RECV = link("recv", ON_BUFFERS);
-    private static final MethodHandle CLOSE = link("close", ON_BUFFERS);
+    private static final MethodHandle BIND = link("bind", BUFFER_SIGNATURE);
+    private static final MethodHandle CONNECT = link("connect", BUFFER_SIGNATURE);
+    private static final MethodHandle GETSOCKNAME = link("getsockname", BUFFER_SIGNATURE);
+    private static final MethodHandle SENDTO = link("sendto", BUFFER_SIGNATURE);
+    private static final MethodHandle SENDMSG = link("sendmsg", BUFFER_SIGNATURE);
+    private static final MethodHandle RECV = link("recv", BUFFER_SIGNATURE);
+    private static final MethodHandle CLOSE = link("close", BUFFER_SIGNATURE);
 
-    private static final MethodHandle SOCKET = link("socket", ON_NUMBERS);
-    private static final MethodHandle SETSOCKOPT = link("setsockopt", ON_NUMBERS);
+    private static final MethodHandle SOCKET = link("socket", OPTION_SIGNATURE);
+    private static final MethodHandle SETSOCKOPT = link("setsockopt", OPTION_SIGNATURE);
 
-    private static final MethodHandle SCHED_SETSCHEDULER = link("sched_setscheduler", ON_NUMBERS);
+    private static final MethodHandle SCHED_SETSCHEDULER = link("sched_setscheduler", OPTION_SIGNATURE);
 
-    private static final MethodHandle RECEIVE_PACKET = linkWithoutErrno("recvmsg");
+    private static final MethodHandle RECVMSG = linkWithoutErrno("recvmsg");
 
     // No caller needs errno from these, so they use the signature without it.
     private static final MethodHandle SIGNAL = linkWithoutErrno("signal");
@@ -74,13 +75,13 @@ public final class Libc {
         this.intOption = arena.allocate(JAVA_INT);
     }
 
-    private static MethodHandle link(String name, FunctionDescriptor shape) {
+    private static MethodHandle link(String name, FunctionDescriptor signature) {
         return LINKER.downcallHandle(
-                LINKER.defaultLookup().findOrThrow(name), shape, Linker.Option.captureCallState("errno"));
+                LINKER.defaultLookup().findOrThrow(name), signature, Linker.Option.captureCallState("errno"));
     }
 
     private static MethodHandle linkWithoutErrno(String name) {
-        return LINKER.downcallHandle(LINKER.defaultLookup().findOrThrow(name), WITHOUT_ERRNO);
+        return LINKER.downcallHandle(LINKER.defaultLookup().findOrThrow(name), NO_ERRNO_SIGNATURE);
     }
 
     /** Returns a segment's address, after checking that it has not been freed, as the linker would. */
@@ -93,12 +94,12 @@ public final class Libc {
 
     /** socket(2): the descriptor, or -errno. */
     public int socket(int domain, int type, int protocol) {
-        return onNumbers(SOCKET, domain, type, protocol, MemorySegment.NULL);
+        return callWithOption(SOCKET, domain, type, protocol, MemorySegment.NULL);
     }
 
     /** setsockopt(2) with the whole segment as the value: 0, or -errno. */
     public int setsockopt(int fd, int level, int name, MemorySegment value) {
-        return onNumbers(SETSOCKOPT, fd, level, name, value);
+        return callWithOption(SETSOCKOPT, fd, level, name, value);
     }
 
     /** setsockopt(2) with an int as the value: 0, or -errno. */
@@ -109,18 +110,19 @@ public final class Libc {
 
     /** bind(2) to the whole segment as the address: 0, or -errno. */
     public int bind(int fd, MemorySegment address) {
-        return onBuffer(BIND, fd, address, address.byteSize());
+        return callWithBuffer(BIND, fd, address, address.byteSize());
     }
 
     /** connect(2) to the whole segment as the address: 0, or -errno. */
     public int connect(int fd, MemorySegment address) {
-        return onBuffer(CONNECT, fd, address, address.byteSize());
+        return callWithBuffer(CONNECT, fd, address, address.byteSize());
     }
 
     /** getsockname(2) into the whole segment: 0, or -errno. */
     public int getsockname(int fd, MemorySegment address) {
         intOption.set(JAVA_INT, 0, (int) address.byteSize());
-        return onBuffer(GETSOCKNAME, fd, address, intOption.address());
+        // The length is an in-out parameter, so it is passed as a pointer.
+        return callWithBuffer(GETSOCKNAME, fd, address, intOption.address());
     }
 
     /** sendto(2): the number of bytes sent, or -errno. */
@@ -149,7 +151,7 @@ public final class Libc {
      */
     public static long recvmsg(int fd, MemorySegment message, int flags) {
         try {
-            return (long) RECEIVE_PACKET.invokeExact((long) fd, address(message), (long) flags, 0L);
+            return (long) RECVMSG.invokeExact((long) fd, address(message), (long) flags, 0L);
         } catch (Throwable t) {
             throw unexpected(t);
         }
@@ -167,12 +169,12 @@ public final class Libc {
 
     /** close(2): 0, or -errno; the descriptor is gone in either case. */
     public int close(int fd) {
-        return onBuffer(CLOSE, fd, MemorySegment.NULL, 0);
+        return callWithBuffer(CLOSE, fd, MemorySegment.NULL, 0);
     }
 
     /** sched_setscheduler(2) of a thread, 0 for the calling one: 0, or -errno. */
     public int schedSetscheduler(int thread, int policy, MemorySegment parameters) {
-        return onNumbers(SCHED_SETSCHEDULER, thread, policy, parameters.address(), MemorySegment.NULL);
+        return callWithOption(SCHED_SETSCHEDULER, thread, policy, parameters.address(), MemorySegment.NULL);
     }
 
     /** clock_gettime(2); whether the kernel has that clock. */
@@ -186,43 +188,43 @@ public final class Libc {
 
     /** signal(2) with SIG_DFL. */
     public static void resetSignal(int number) {
-        call(SIGNAL, number, 0);
+        callWithoutErrno(SIGNAL, number, 0);
     }
 
     /** pipe2(2) into an array of two ints: 0, or -1 without errno. */
     public static int pipe2(MemorySegment fds, int flags) {
-        return (int) call(PIPE2, address(fds), flags);
+        return (int) callWithoutErrno(PIPE2, address(fds), flags);
     }
 
     /** fchmod(2): 0, or -1 without errno. */
     public static int fchmod(int fd, int mode) {
-        return (int) call(FCHMOD, fd, mode);
+        return (int) callWithoutErrno(FCHMOD, fd, mode);
     }
 
     /** kill(2) of a process or, if {@code pid} is negative, of a process group: 0, or -1 without errno. */
     public static int kill(long pid, int signal) {
-        return (int) call(KILL, pid, signal);
+        return (int) callWithoutErrno(KILL, pid, signal);
     }
 
     /** geteuid(2): the effective user ID of this process. */
     public static int geteuid() {
-        return (int) call(GETEUID, 0, 0);
+        return (int) callWithoutErrno(GETEUID, 0, 0);
     }
 
     /** getpwnam(3): a pointer to a static {@code struct passwd}, or NULL. The next call overwrites the struct. */
     public static MemorySegment getpwnam(MemorySegment name) {
-        return MemorySegment.ofAddress(call(GETPWNAM, address(name), 0));
+        return MemorySegment.ofAddress(callWithoutErrno(GETPWNAM, address(name), 0));
     }
 
     /** getgrnam(3): a pointer to a static {@code struct group}, or NULL. The next call overwrites the struct. */
     public static MemorySegment getgrnam(MemorySegment name) {
-        return MemorySegment.ofAddress(call(GETGRNAM, address(name), 0));
+        return MemorySegment.ofAddress(callWithoutErrno(GETGRNAM, address(name), 0));
     }
 
     /**
      * Calls a function with up to two arguments. Avoid this for frequent calls, which need a constant method handle.
      */
-    private static long call(MethodHandle function, long first, long second) {
+    private static long callWithoutErrno(MethodHandle function, long first, long second) {
         try {
             return (long) function.invokeExact(first, second, 0L, 0L);
         } catch (Throwable t) {
@@ -230,8 +232,8 @@ public final class Libc {
         }
     }
 
-    /** Like {@link #call}, for a function that is linked as {@link #ON_NUMBERS}: its result, or -errno. */
-    private int onNumbers(MethodHandle function, long first, long second, long third, MemorySegment value) {
+    /** Calls a function that is linked with {@link #OPTION_SIGNATURE}: its result, or -errno. */
+    private int callWithOption(MethodHandle function, long first, long second, long third, MemorySegment value) {
         try {
             return orErrno((int) (long) function.invokeExact(callState, first, second, third, value, value.byteSize()));
         } catch (Throwable t) {
@@ -239,10 +241,10 @@ public final class Libc {
         }
     }
 
-    /** Like {@link #call}, for a function that is linked as {@link #ON_BUFFERS}: its result, or -errno. */
-    private int onBuffer(MethodHandle function, long fd, MemorySegment data, long size) {
+    /** Calls a function that is linked with {@link #BUFFER_SIGNATURE}: its result, or -errno. */
+    private int callWithBuffer(MethodHandle function, long fd, MemorySegment data, long length) {
         try {
-            long result = (long) function.invokeExact(callState, fd, data, size, 0L, MemorySegment.NULL, 0L);
+            long result = (long) function.invokeExact(callState, fd, data, length, 0L, MemorySegment.NULL, 0L);
             return orErrno((int) result);
         } catch (Throwable t) {
             throw unexpected(t);

@@ -14,7 +14,11 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  */
 public final class AddressCodec {
-    static final int IFADDRMSG = 8;
+    private static final int IFADDRMSG_BYTES = 8;
+    private static final int PREFIX_LENGTH_OFFSET = 1;
+    private static final int FLAGS_OFFSET = 2;
+    private static final int SCOPE_OFFSET = 3;
+    private static final int INDEX_OFFSET = 4;
 
     static final int RTM_NEWADDR = 20;
     static final int RTM_DELADDR = 21;
@@ -38,16 +42,16 @@ public final class AddressCodec {
 
     /** Appends the request for all addresses of both families. */
     public static void getAddresses(ByteBuffer out, int sequence) {
-        int start =
-                NetlinkCodec.header(out, RTM_GETADDR, NetlinkCodec.NLM_F_REQUEST | NetlinkCodec.NLM_F_DUMP, sequence);
+        int start = NetlinkCodec.beginMessage(
+                out, RTM_GETADDR, NetlinkCodec.NLM_F_REQUEST | NetlinkCodec.NLM_F_DUMP, sequence);
         out.put((byte) Linux.AF_UNSPEC).put((byte) 0).put((byte) 0).put((byte) 0);
         out.putInt(0);
-        NetlinkCodec.finish(out, start);
+        NetlinkCodec.endMessage(out, start);
     }
 
     /** Appends the request to add an address. A VIP gets the marker that {@link AddressOwnership} describes. */
     public static void addAddress(ByteBuffer out, int sequence, AddressRequest address) {
-        int start = NetlinkCodec.header(
+        int start = NetlinkCodec.beginMessage(
                 out,
                 RTM_NEWADDR,
                 NetlinkCodec.NLM_F_REQUEST
@@ -55,70 +59,88 @@ public final class AddressCodec {
                         | NetlinkCodec.NLM_F_CREATE
                         | NetlinkCodec.NLM_F_EXCL,
                 sequence);
-        markedBody(out, address);
-        NetlinkCodec.finish(out, start);
+        putRequestBody(out, address);
+        NetlinkCodec.endMessage(out, start);
     }
 
     /** Appends the request to restart the lifetime of an address; its other attributes stay. */
     public static void renewAddress(ByteBuffer out, int sequence, AddressRequest address) {
-        int start = NetlinkCodec.header(
+        int start = NetlinkCodec.beginMessage(
                 out,
                 RTM_NEWADDR,
                 NetlinkCodec.NLM_F_REQUEST | NetlinkCodec.NLM_F_ACK | NetlinkCodec.NLM_F_REPLACE,
                 sequence);
-        markedBody(out, address);
-        NetlinkCodec.finish(out, start);
+        putRequestBody(out, address);
+        NetlinkCodec.endMessage(out, start);
     }
 
-    private static void markedBody(ByteBuffer out, AddressRequest address) {
+    private static void putRequestBody(ByteBuffer out, AddressRequest address) {
         HostAddress entry = address.entry();
-        addressBody(out, entry.ifindex(), entry.address(), entry.prefixLength(), entry.scope());
-        boolean marksFlags = entry.isManaged()
-                && !AddressOwnership.KEEPS_PROTOCOL
-                && entry.address().family() == IpFamily.IPV4;
-        NetlinkCodec.attribute(out, IFA_FLAGS, Integer.BYTES);
-        out.putInt((entry.flags() & OUR_FLAGS) | (marksFlags ? AddressOwnership.FLAG : 0));
-        if (!entry.isManaged()) {
-            // The host's own address gets no marker.
-        } else if (AddressOwnership.KEEPS_PROTOCOL) {
-            NetlinkCodec.attribute(out, IFA_PROTO, 1);
-            out.put((byte) HostAddress.HOLDFAST).put((byte) 0).putShort((short) 0);
-        } else if (!marksFlags) {
-            NetlinkCodec.attribute(out, IFA_RT_PRIORITY, Integer.BYTES);
-            out.putInt(AddressOwnership.DEFAULT_METRIC);
-        }
-        address.label().ifPresent(label -> NetlinkCodec.string(out, IFA_LABEL, label));
-        address.broadcast().ifPresent(broadcast -> NetlinkCodec.addressAttribute(out, IFA_BROADCAST, broadcast));
+        putAddress(out, entry.ifindex(), entry.address(), entry.prefixLength(), entry.scope());
+        putFlagsAndMarker(out, entry);
+        address.label().ifPresent(label -> NetlinkCodec.putStringAttribute(out, IFA_LABEL, label));
+        address.broadcast().ifPresent(broadcast -> NetlinkCodec.putAddressAttribute(out, IFA_BROADCAST, broadcast));
         int lifetime = address.lifetimeSeconds() == 0 ? INFINITE_LIFETIME : address.lifetimeSeconds();
-        NetlinkCodec.attribute(out, IFA_CACHEINFO, IFA_CACHEINFO_BYTES);
+        NetlinkCodec.putAttributeHeader(out, IFA_CACHEINFO, IFA_CACHEINFO_BYTES);
         // The preferred lifetime equals the valid one, or the address would become deprecated between renewals.
-        out.putInt(address.deprecated() ? 0 : lifetime)
-                .putInt(lifetime)
-                .putInt(0)
-                .putInt(0);
+        int preferredLifetime = address.deprecated() ? 0 : lifetime;
+        out.putInt(preferredLifetime).putInt(lifetime);
+        out.putInt(0).putInt(0); // The creation and update times, which the kernel sets.
+    }
+
+    /** Appends the address flags and, unless the address is the host's own, its {@link AddressOwnership} marker. */
+    private static void putFlagsAndMarker(ByteBuffer out, HostAddress entry) {
+        int flags = entry.flags() & OUR_FLAGS;
+        if (!entry.isManaged()) {
+            NetlinkCodec.putIntAttribute(out, IFA_FLAGS, flags);
+        } else if (AddressOwnership.KERNEL_KEEPS_PROTOCOL) {
+            NetlinkCodec.putIntAttribute(out, IFA_FLAGS, flags);
+            NetlinkCodec.putByteAttribute(out, IFA_PROTO, HostAddress.HOLDFAST);
+        } else if (entry.address().family() == IpFamily.IPV4) {
+            NetlinkCodec.putIntAttribute(out, IFA_FLAGS, flags | AddressOwnership.IPV4_MARKER_FLAG);
+        } else {
+            NetlinkCodec.putIntAttribute(out, IFA_FLAGS, flags);
+            NetlinkCodec.putIntAttribute(out, IFA_RT_PRIORITY, AddressOwnership.IPV6_MARKER_METRIC);
+        }
     }
 
     /** Appends the request to remove an address. */
     public static void removeAddress(ByteBuffer out, int sequence, int ifindex, IpAddress address, int prefixLength) {
-        int start =
-                NetlinkCodec.header(out, RTM_DELADDR, NetlinkCodec.NLM_F_REQUEST | NetlinkCodec.NLM_F_ACK, sequence);
-        addressBody(out, ifindex, address, prefixLength, 0);
-        NetlinkCodec.finish(out, start);
+        int start = NetlinkCodec.beginMessage(
+                out, RTM_DELADDR, NetlinkCodec.NLM_F_REQUEST | NetlinkCodec.NLM_F_ACK, sequence);
+        putAddress(out, ifindex, address, prefixLength, 0);
+        NetlinkCodec.endMessage(out, start);
     }
 
-    private static void addressBody(ByteBuffer out, int ifindex, IpAddress address, int prefixLength, int scope) {
+    private static void putAddress(ByteBuffer out, int ifindex, IpAddress address, int prefixLength, int scope) {
         boolean ipv6 = address.family() == IpFamily.IPV6;
         out.put((byte) (ipv6 ? Linux.AF_INET6 : Linux.AF_INET));
         out.put((byte) prefixLength);
         out.put((byte) (ipv6 ? HostAddress.IFA_F_NODAD : 0));
         out.put((byte) scope);
         out.putInt(ifindex);
-        NetlinkCodec.addressAttribute(out, IFA_ADDRESS, address);
-        NetlinkCodec.addressAttribute(out, IFA_LOCAL, address);
+        NetlinkCodec.putAddressAttribute(out, IFA_ADDRESS, address);
+        NetlinkCodec.putAddressAttribute(out, IFA_LOCAL, address);
     }
 
+    /** Returns whether the message is about an address that is neither IPv4 nor IPv6, such as MCTP or DECnet. */
+    static boolean isOtherFamily(ByteBuffer in, int body, int end) {
+        return end - body >= IFADDRMSG_BYTES && addressBytes(in, body) == 0;
+    }
+
+    /** Returns the size of an address in the message's family, or 0 if that is neither IPv4 nor IPv6. */
+    private static int addressBytes(ByteBuffer in, int body) {
+        return switch (Byte.toUnsignedInt(in.get(body))) {
+            case Linux.AF_INET -> IpFamily.IPV4.addressBytes();
+            case Linux.AF_INET6 -> IpFamily.IPV6.addressBytes();
+            default -> 0;
+        };
+    }
+
+    /** Parses RTM_NEWADDR or RTM_DELADDR, and returns null if the message is malformed. */
     static @Nullable NetlinkMessage readAddressChange(ByteBuffer in, int type, int body, int end) {
-        int port = in.getInt(body - 4);
+        int header = body - NetlinkCodec.HEADER_BYTES;
+        int port = in.getInt(header + NetlinkCodec.PORT_OFFSET);
         HostAddress address = readAddress(in, body, end);
         if (address == null) {
             return null;
@@ -129,49 +151,48 @@ public final class AddressCodec {
     }
 
     private static @Nullable HostAddress readAddress(ByteBuffer in, int body, int end) {
-        if (end - body < IFADDRMSG) {
+        if (end - body < IFADDRMSG_BYTES) {
             return null;
         }
-        int family = in.get(body) & 0xFF;
-        int bytes = family == Linux.AF_INET ? 4 : family == Linux.AF_INET6 ? 16 : 0;
+        int attributes = body + IFADDRMSG_BYTES;
+        int bytes = addressBytes(in, body);
         if (bytes == 0) {
             return null;
         }
         // On a point-to-point link, IFA_ADDRESS is the remote end. IFA_LOCAL, if present, is always the local one.
-        int at = NetlinkCodec.findAttribute(in, body + IFADDRMSG, end, IFA_LOCAL);
+        int at = NetlinkCodec.findAttribute(in, attributes, end, IFA_LOCAL);
         if (at < 0) {
-            at = NetlinkCodec.findAttribute(in, body + IFADDRMSG, end, IFA_ADDRESS);
+            at = NetlinkCodec.findAttribute(in, attributes, end, IFA_ADDRESS);
         }
         if (at < 0 || NetlinkCodec.valueLength(in, at) != bytes) {
             return null;
         }
         byte[] address = new byte[bytes];
-        in.get(at + NetlinkCodec.RTATTR, address);
+        in.get(NetlinkCodec.valueStart(at), address);
         IpAddress ip = IpAddress.of(address);
         // Over IPv4 this flag marks a secondary address. Nothing here needs it, and it would make our own additions
         // look like changes.
         int ignoredFlags = ip.family() == IpFamily.IPV4 ? HostAddress.IFA_F_SECONDARY : 0;
-        int flags = number(in, body, end, IFA_FLAGS, in.get(body + 2) & 0xFF) & ~ignoredFlags;
+        // The header only has room for the lower eight flags, so IFA_FLAGS takes precedence.
+        int headerFlags = Byte.toUnsignedInt(in.get(body + FLAGS_OFFSET));
+        int flags = NetlinkCodec.findInt(in, attributes, end, IFA_FLAGS, headerFlags) & ~ignoredFlags;
         return new HostAddress(
-                in.getInt(body + 4),
+                in.getInt(body + INDEX_OFFSET),
                 ip,
-                in.get(body + 1) & 0xFF,
+                Byte.toUnsignedInt(in.get(body + PREFIX_LENGTH_OFFSET)),
                 flags,
-                in.get(body + 3) & 0xFF,
-                AddressOwnership.KEEPS_PROTOCOL
-                        ? protocol(in, body, end)
-                        : AddressOwnership.protocol(ip.family(), flags, number(in, body, end, IFA_RT_PRIORITY, 0)));
+                Byte.toUnsignedInt(in.get(body + SCOPE_OFFSET)),
+                readProtocol(in, attributes, end, ip.family(), flags));
     }
 
-    private static int protocol(ByteBuffer in, int body, int end) {
-        int at = NetlinkCodec.findAttribute(in, body + IFADDRMSG, end, IFA_PROTO);
-        return at >= 0 && NetlinkCodec.valueLength(in, at) >= 1 ? in.get(at + NetlinkCodec.RTATTR) & 0xFF : 0;
-    }
-
-    private static int number(ByteBuffer in, int body, int end, int attribute, int otherwise) {
-        int at = NetlinkCodec.findAttribute(in, body + IFADDRMSG, end, attribute);
-        return at >= 0 && NetlinkCodec.valueLength(in, at) == Integer.BYTES
-                ? in.getInt(at + NetlinkCodec.RTATTR)
-                : otherwise;
+    /** Returns the value for {@link HostAddress#protocol}, from whichever marker this kernel supports. */
+    private static int readProtocol(ByteBuffer in, int attributes, int end, IpFamily family, int flags) {
+        if (!AddressOwnership.KERNEL_KEEPS_PROTOCOL) {
+            int metric = NetlinkCodec.findInt(in, attributes, end, IFA_RT_PRIORITY, 0);
+            return AddressOwnership.protocol(family, flags, metric);
+        }
+        int at = NetlinkCodec.findAttribute(in, attributes, end, IFA_PROTO);
+        boolean present = at >= 0 && NetlinkCodec.valueLength(in, at) >= Byte.BYTES;
+        return present ? Byte.toUnsignedInt(in.get(NetlinkCodec.valueStart(at))) : 0;
     }
 }

@@ -17,13 +17,13 @@ final class AddressOwnership {
     private static final int FIRST_MINOR = 18;
 
     /** The marker of an IPv4 address. */
-    static final int FLAG = 0x4000_0000;
+    static final int IPV4_MARKER_FLAG = 0x4000_0000;
 
     /** The marker of an IPv6 address: IP6_RT_PRIO_ADDRCONF of the kernel. */
-    static final int DEFAULT_METRIC = 256;
+    static final int IPV6_MARKER_METRIC = 256;
 
     /** Whether this kernel keeps IFA_PROTO. */
-    static final boolean KEEPS_PROTOCOL = keepsProtocol(System.getProperty("os.version", ""));
+    static final boolean KERNEL_KEEPS_PROTOCOL = keepsProtocol(System.getProperty("os.version", ""));
 
     private AddressOwnership() {}
 
@@ -46,8 +46,8 @@ final class AddressOwnership {
      */
     static int protocol(IpFamily family, int flags, int metric) {
         boolean ours = switch (family) {
-            case IPV4 -> (flags & FLAG) != 0;
-            case IPV6 -> (flags & HostAddress.IFA_F_NODAD) != 0 && metric == DEFAULT_METRIC;
+            case IPV4 -> (flags & IPV4_MARKER_FLAG) != 0;
+            case IPV6 -> (flags & HostAddress.IFA_F_NODAD) != 0 && metric == IPV6_MARKER_METRIC;
         };
         return ours ? HostAddress.HOLDFAST : 0;
     }

@@ -20,7 +20,7 @@ import java.util.function.ObjIntConsumer;
  */
 public final class NetlinkClient implements AutoCloseable {
     private static final long RESPONSE_TIMEOUT_MICROS = 500_000;
-    private static final int RECEIVE_BUFFER = 64 * 1024;
+    private static final int RECEIVE_BUFFER_BYTES = 64 * 1024;
     private static final int DUMP_ATTEMPTS = 5;
 
     private final Libc libc;
@@ -29,11 +29,11 @@ public final class NetlinkClient implements AutoCloseable {
     private final ByteBuffer requestBytes;
     private final MemorySegment response;
     private final ByteBuffer responseBytes;
-    private final MemorySegment kernel;
+    private final MemorySegment kernelAddress;
     private int sequence;
-    private String lastText = "";
+    private String lastErrorText = "";
 
-    // The state of the current request.
+    // The state of the current request, which exchange resets and handleMessage updates.
     private boolean finished;
     private boolean consistent;
     private int result;
@@ -44,12 +44,12 @@ public final class NetlinkClient implements AutoCloseable {
      */
     public NetlinkClient(Libc libc, Arena arena) {
         this.libc = libc;
-        this.request = arena.allocate(NetlinkCodec.MAX_REQUEST, 8);
+        this.request = arena.allocate(NetlinkCodec.MAX_REQUEST_BYTES, Long.BYTES);
         this.requestBytes = request.asByteBuffer();
-        this.response = arena.allocate(RECEIVE_BUFFER, 8);
+        this.response = arena.allocate(RECEIVE_BUFFER_BYTES, Long.BYTES);
         this.responseBytes = response.asByteBuffer();
-        this.kernel = Layouts.sockaddrNl(arena, 0);
-        this.fd = NetlinkEvents.netlinkSocket(libc, kernel, 0);
+        this.kernelAddress = Layouts.sockaddrNl(arena, 0);
+        this.fd = NetlinkEvents.netlinkSocket(libc, kernelAddress, /* typeFlags= */ 0);
         libc.setsockopt(fd, Linux.SOL_SOCKET, Linux.SO_RCVTIMEO, Layouts.timeval(arena, RESPONSE_TIMEOUT_MICROS));
         // Old kernels do not support extended acknowledgments, and only return an error number.
         libc.setsockopt(fd, Linux.SOL_NETLINK, Linux.NETLINK_EXT_ACK, 1);
@@ -79,7 +79,7 @@ public final class NetlinkClient implements AutoCloseable {
      */
     public int addAddress(AddressRequest address) {
         AddressCodec.addAddress(requestBytes.clear(), ++sequence, address);
-        return exchange(message -> {});
+        return exchange();
     }
 
     /**
@@ -89,7 +89,7 @@ public final class NetlinkClient implements AutoCloseable {
      */
     public int renewAddress(AddressRequest address) {
         AddressCodec.renewAddress(requestBytes.clear(), ++sequence, address);
-        return exchange(message -> {});
+        return exchange();
     }
 
     /**
@@ -99,7 +99,7 @@ public final class NetlinkClient implements AutoCloseable {
      */
     public int removeAddress(int ifindex, IpAddress address, int prefixLength) {
         AddressCodec.removeAddress(requestBytes.clear(), ++sequence, ifindex, address, prefixLength);
-        return exchange(message -> {});
+        return exchange();
     }
 
     /**
@@ -126,7 +126,7 @@ public final class NetlinkClient implements AutoCloseable {
      */
     public int addMacvlan(String name, byte[] mac, int base) {
         LinkCodec.addMacvlan(requestBytes.clear(), ++sequence, name, mac, base);
-        return exchange(message -> {});
+        return exchange();
     }
 
     /**
@@ -136,7 +136,7 @@ public final class NetlinkClient implements AutoCloseable {
      */
     public int setUp(int ifindex, boolean up) {
         LinkCodec.setUp(requestBytes.clear(), ++sequence, ifindex, up);
-        return exchange(message -> {});
+        return exchange();
     }
 
     /**
@@ -146,7 +146,7 @@ public final class NetlinkClient implements AutoCloseable {
      */
     public int setAlias(int ifindex, String alias) {
         LinkCodec.setAlias(requestBytes.clear(), ++sequence, ifindex, alias);
-        return exchange(message -> {});
+        return exchange();
     }
 
     /**
@@ -156,7 +156,7 @@ public final class NetlinkClient implements AutoCloseable {
      */
     public int setIpv4(int ifindex, Map<Ipv4Conf, Integer> settings) {
         LinkCodec.setIpv4(requestBytes.clear(), ++sequence, ifindex, settings);
-        return exchange(message -> {});
+        return exchange();
     }
 
     /**
@@ -166,7 +166,7 @@ public final class NetlinkClient implements AutoCloseable {
      */
     public int setNoGeneratedAddress(int ifindex) {
         LinkCodec.setNoGeneratedAddress(requestBytes.clear(), ++sequence, ifindex);
-        return exchange(message -> {});
+        return exchange();
     }
 
     /**
@@ -176,7 +176,7 @@ public final class NetlinkClient implements AutoCloseable {
      */
     public int removeLink(int ifindex) {
         LinkCodec.remove(requestBytes.clear(), ++sequence, ifindex);
-        return exchange(message -> {});
+        return exchange();
     }
 
     /**
@@ -219,12 +219,23 @@ public final class NetlinkClient implements AutoCloseable {
 
     /** Describes the error of the last request, including the kernel's own message if it sent one. */
     public String describe(int failure) {
-        return Errno.describe(failure) + (lastText.isEmpty() ? "" : ": " + lastText);
+        return Errno.describe(failure) + (lastErrorText.isEmpty() ? "" : ": " + lastErrorText);
     }
 
+    /** Sends a request whose only response is an acknowledgment, and returns 0 or -errno. */
+    private int exchange() {
+        return exchange(message -> {});
+    }
+
+    /**
+     * Sends the request in {@link #requestBytes}, and passes the responses to {@code out} until the kernel acknowledges
+     * the request or ends the dump.
+     *
+     * @return 0, or -errno: ETIMEDOUT if the kernel did not respond in time
+     */
     private int exchange(Consumer<? super NetlinkMessage> out) {
-        lastText = "";
-        long sent = libc.sendto(fd, request, requestBytes.position(), 0, kernel);
+        lastErrorText = "";
+        long sent = libc.sendto(fd, request, requestBytes.position(), 0, kernelAddress);
         if (sent < 0) {
             return (int) sent;
         }
@@ -245,18 +256,19 @@ public final class NetlinkClient implements AutoCloseable {
         return result;
     }
 
+    /** Checks the sequence number, so that a late response to a request that timed out cannot end this one. */
     private void handleMessage(NetlinkMessage message, Consumer<? super NetlinkMessage> out) {
         switch (message) {
-            case NetlinkMessage.Ack(int of, int outcome, String text)
-            when of == sequence -> {
+            case NetlinkMessage.Ack(int responseTo, int outcome, String text)
+            when responseTo == sequence -> {
                 finished = true;
                 result = outcome;
-                lastText = text;
+                lastErrorText = text;
             }
-            case NetlinkMessage.Done(int of, boolean undisturbed)
-            when of == sequence -> {
+            case NetlinkMessage.Done(int responseTo, boolean dumpConsistent)
+            when responseTo == sequence -> {
                 finished = true;
-                consistent &= undisturbed;
+                consistent &= dumpConsistent;
             }
             default -> out.accept(message);
         }

@@ -1,6 +1,5 @@
 package dev.holdfast.vrrp.engine.netlink;
 
-import dev.holdfast.vrrp.engine.ffi.Linux;
 import dev.holdfast.vrrp.net.IpAddress;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -10,88 +9,118 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Encodes and parses the header and the attributes that all rtnetlink(7) messages share. {@link LinkCodec} and {@link
- * AddressCodec} handle the message bodies. All fields are in the host's byte order, and are padded to four bytes:
+ * AddressCodec} handle the message bodies. Integers are in the host's byte order. Each message and each attribute is
+ * padded to a multiple of four bytes, and its length includes its header but not that padding:
  *
  * <pre>
  * nlmsghdr: u32 length | u16 type | u16 flags | u32 sequence | u32 port
  * rtattr:   u16 length | u16 type | value
  * </pre>
+ *
+ * <p>The parsing methods take absolute offsets into the buffer: {@code body} is the first byte after the message header,
+ * {@code end} is the first byte after the message, and {@code at} is the start of an attribute's header.
  */
 public final class NetlinkCodec {
     /** The maximum size of a request, in bytes. */
-    public static final int MAX_REQUEST = 1024;
+    public static final int MAX_REQUEST_BYTES = 1024;
 
-    static final int HEADER = 16;
+    // The size of nlmsghdr, and the offsets of its fields.
+    static final int HEADER_BYTES = 16;
+    static final int TYPE_OFFSET = 4;
+    private static final int FLAGS_OFFSET = 6;
+    private static final int SEQUENCE_OFFSET = 8;
+    static final int PORT_OFFSET = 12;
 
-    static final int RTATTR = 4;
-    private static final int ATTRIBUTE_TYPE = 0x3FFF;
+    // The header of rtattr. The upper two bits of its type are flags.
+    static final int ATTRIBUTE_HEADER_BYTES = 4;
+    static final int ATTRIBUTE_TYPE_OFFSET = 2;
+    private static final int ATTRIBUTE_TYPE_MASK = 0x3FFF;
     private static final int NLA_F_NESTED = 0x8000;
+
     private static final int NLMSG_ERROR = 2;
     private static final int NLMSG_DONE = 3;
     private static final int NLMSGERR_ATTR_MSG = 1;
 
+    // Flags that mean the same in every message. The meaning of the bits from 0x100 up depends on the message type.
     static final int NLM_F_REQUEST = 0x1;
     static final int NLM_F_ACK = 0x4;
     private static final int NLM_F_DUMP_INTR = 0x10;
+
+    // Flags of GET requests.
     static final int NLM_F_DUMP = 0x300;
+
+    // Flags of NEW requests.
     static final int NLM_F_REPLACE = 0x100;
     static final int NLM_F_EXCL = 0x200;
     static final int NLM_F_CREATE = 0x400;
+
+    // Flags of acknowledgments.
     private static final int NLM_F_CAPPED = 0x100;
     private static final int NLM_F_ACK_TLVS = 0x200;
 
     private NetlinkCodec() {}
 
-    static int header(ByteBuffer out, int type, int flags, int sequence) {
+    /** Appends a message header, and returns its offset for {@link #endMessage}. */
+    static int beginMessage(ByteBuffer out, int type, int flags, int sequence) {
         int start = out.position();
         out.order(ByteOrder.nativeOrder());
-        out.putInt(0)
-                .putShort((short) type)
-                .putShort((short) flags)
-                .putInt(sequence)
-                .putInt(0);
+        out.putInt(0); // The length, which endMessage fills in.
+        out.putShort((short) type).putShort((short) flags).putInt(sequence);
+        out.putInt(0); // The port ID, which the kernel knows from the socket.
         return start;
     }
 
-    static void attribute(ByteBuffer out, int type, int length) {
-        out.putShort((short) (RTATTR + length)).putShort((short) type);
+    static void endMessage(ByteBuffer out, int start) {
+        out.putInt(start, out.position() - start);
+    }
+
+    /** Appends only an attribute's header. The caller appends the value and any padding. */
+    static void putAttributeHeader(ByteBuffer out, int type, int valueLength) {
+        out.putShort((short) (ATTRIBUTE_HEADER_BYTES + valueLength)).putShort((short) type);
+    }
+
+    static void putBytesAttribute(ByteBuffer out, int type, byte[] value) {
+        putAttributeHeader(out, type, value.length);
+        out.put(value).put(new byte[align(value.length) - value.length]);
+    }
+
+    static void putByteAttribute(ByteBuffer out, int type, int value) {
+        putAttributeHeader(out, type, Byte.BYTES);
+        out.put((byte) value);
+        out.put((byte) 0).putShort((short) 0); // Padding.
     }
 
     /** Appends a null-terminated string attribute. */
-    static void string(ByteBuffer out, int type, String text) {
+    static void putStringAttribute(ByteBuffer out, int type, String text) {
         byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
-        attribute(out, type, bytes.length + 1);
+        putAttributeHeader(out, type, bytes.length + 1);
         out.put(bytes).put(new byte[align(bytes.length + 1) - bytes.length]);
     }
 
-    static void addressAttribute(ByteBuffer out, int type, IpAddress address) {
-        attribute(out, type, address.family().addressBytes());
+    static void putAddressAttribute(ByteBuffer out, int type, IpAddress address) {
+        putAttributeHeader(out, type, address.family().addressBytes());
         ByteOrder order = out.order();
         address.writeTo(out.order(ByteOrder.BIG_ENDIAN));
         out.order(order);
     }
 
-    static void putInt(ByteBuffer out, int type, int value) {
-        NetlinkCodec.attribute(out, type, Integer.BYTES);
+    static void putIntAttribute(ByteBuffer out, int type, int value) {
+        putAttributeHeader(out, type, Integer.BYTES);
         out.putInt(value);
     }
 
     /**
-     * Begins a nested attribute, which {@link #close} completes. Linux 7.2 rejects a link's IPv4 settings unless they
+     * Begins a nested attribute, which {@link #endNested} completes. Linux 7.2 rejects a link's IPv4 settings unless they
      * have the NLA_F_NESTED flag, and the kernel ignores the flag wherever it does not require it.
      */
-    static int open(ByteBuffer out, int type) {
+    static int beginNested(ByteBuffer out, int type) {
         int at = out.position();
-        NetlinkCodec.attribute(out, type | NLA_F_NESTED, 0);
+        putAttributeHeader(out, type | NLA_F_NESTED, 0);
         return at;
     }
 
-    static void close(ByteBuffer out, int at) {
+    static void endNested(ByteBuffer out, int at) {
         out.putShort(at, (short) (out.position() - at));
-    }
-
-    static void finish(ByteBuffer out, int start) {
-        out.putInt(start, out.position() - start);
     }
 
     /**
@@ -102,50 +131,48 @@ public final class NetlinkCodec {
      */
     public static boolean read(ByteBuffer in, Consumer<? super NetlinkMessage> out) {
         in.order(ByteOrder.nativeOrder());
-        while (in.remaining() >= HEADER) {
+        while (in.remaining() >= HEADER_BYTES) {
             int start = in.position();
             int length = in.getInt(start);
-            if (length < HEADER || length > in.remaining()) {
+            if (length < HEADER_BYTES || length > in.remaining()) {
                 return false;
             }
             int end = start + length;
-            int type = in.getShort(start + 4) & 0xFFFF;
-            int flags = in.getShort(start + 6) & 0xFFFF;
-            int sequence = in.getInt(start + 8);
-            int body = start + HEADER;
-            boolean known = switch (type) {
-                case NLMSG_ERROR,
-                        NLMSG_DONE,
-                        LinkCodec.RTM_NEWLINK,
-                        LinkCodec.RTM_DELLINK,
-                        AddressCodec.RTM_NEWADDR,
-                        AddressCodec.RTM_DELADDR -> true;
-                default -> false;
-            };
-            if (known) {
+            int type = Short.toUnsignedInt(in.getShort(start + TYPE_OFFSET));
+            int flags = Short.toUnsignedInt(in.getShort(start + FLAGS_OFFSET));
+            int sequence = in.getInt(start + SEQUENCE_OFFSET);
+            int body = start + HEADER_BYTES;
+            if (!isIrrelevant(in, type, body, end)) {
                 NetlinkMessage message = readBody(in, type, flags, sequence, body, end);
-                if (message != null) {
-                    out.accept(message);
-                } else if (!isIrrelevant(in, type, body, end)) {
+                if (message == null) {
                     return false;
                 }
+                out.accept(message);
             }
             in.position(Math.min(in.limit(), start + align(length)));
         }
         return !in.hasRemaining();
     }
 
+    /** Returns whether a message can be skipped without losing anything that the engine tracks. */
+    private static boolean isIrrelevant(ByteBuffer in, int type, int body, int end) {
+        return switch (type) {
+            case NLMSG_ERROR, NLMSG_DONE -> false;
+            case LinkCodec.RTM_NEWLINK -> LinkCodec.isWirelessEvent(in, body, end);
+            case LinkCodec.RTM_DELLINK -> LinkCodec.isBridgeEvent(in, body, end);
+            case AddressCodec.RTM_NEWADDR, AddressCodec.RTM_DELADDR -> AddressCodec.isOtherFamily(in, body, end);
+            default -> true;
+        };
+    }
+
+    /** Parses a relevant message, and returns null if it is malformed. */
     private static @Nullable NetlinkMessage readBody(
             ByteBuffer in, int type, int flags, int sequence, int body, int end) {
         return switch (type) {
             case NLMSG_ERROR -> readAck(in, flags, sequence, body, end);
             case NLMSG_DONE -> new NetlinkMessage.Done(sequence, (flags & NLM_F_DUMP_INTR) == 0);
-            case LinkCodec.RTM_NEWLINK ->
-                LinkCodec.isWirelessEvent(in, body, end) ? null : LinkCodec.readLink(in, body, end);
-            case LinkCodec.RTM_DELLINK ->
-                end - body < LinkCodec.IFINFOMSG || LinkCodec.isBridgeEvent(in, body)
-                        ? null
-                        : new NetlinkMessage.LinkGone(in.getInt(body + 4));
+            case LinkCodec.RTM_NEWLINK -> LinkCodec.readLink(in, body, end);
+            case LinkCodec.RTM_DELLINK -> LinkCodec.readLinkGone(in, body, end);
             case AddressCodec.RTM_NEWADDR, AddressCodec.RTM_DELADDR ->
                 AddressCodec.readAddressChange(in, type, body, end);
             default -> null;
@@ -153,48 +180,39 @@ public final class NetlinkCodec {
     }
 
     /**
-     * Returns whether a message is valid but irrelevant, such as a Wi-Fi event or an address of another family (MCTP,
-     * DECnet).
+     * Parses an acknowledgment, and returns null if it is truncated. The kernel echoes the request, or only its header
+     * if NLM_F_CAPPED is set. Attributes, such as the error text, follow if NLM_F_ACK_TLVS is set:
+     *
+     * <pre>
+     * nlmsgerr: i32 0 or -errno | the request's nlmsghdr | the request's body | attributes
+     * </pre>
      */
-    private static boolean isIrrelevant(ByteBuffer in, int type, int body, int end) {
-        if (type == LinkCodec.RTM_DELLINK) {
-            return end - body >= LinkCodec.IFINFOMSG && LinkCodec.isBridgeEvent(in, body);
-        }
-        if (type == LinkCodec.RTM_NEWLINK) {
-            return LinkCodec.isWirelessEvent(in, body, end);
-        }
-        if ((type != AddressCodec.RTM_NEWADDR && type != AddressCodec.RTM_DELADDR)
-                || end - body < AddressCodec.IFADDRMSG) {
-            return false;
-        }
-        int family = in.get(body) & 0xFF;
-        return family != Linux.AF_INET && family != Linux.AF_INET6;
-    }
-
     private static NetlinkMessage.@Nullable Ack readAck(ByteBuffer in, int flags, int sequence, int body, int end) {
-        if (end - body < 4) {
+        if (end - body < Integer.BYTES) {
             return null;
         }
+        int result = in.getInt(body);
+        int request = body + Integer.BYTES;
         String text = "";
-        if ((flags & NLM_F_ACK_TLVS) != 0 && end - body >= 4 + HEADER) {
-            int echoed = (flags & NLM_F_CAPPED) != 0 ? HEADER : in.getInt(body + 4);
-            if (echoed >= HEADER && echoed <= end - body - 4) {
-                int at = findAttribute(in, body + 4 + align(echoed), end, NLMSGERR_ATTR_MSG);
+        if ((flags & NLM_F_ACK_TLVS) != 0 && end - request >= HEADER_BYTES) {
+            int requestLength = (flags & NLM_F_CAPPED) != 0 ? HEADER_BYTES : in.getInt(request);
+            if (requestLength >= HEADER_BYTES && requestLength <= end - request) {
+                int at = findAttribute(in, request + align(requestLength), end, NLMSGERR_ATTR_MSG);
                 text = at < 0 ? "" : readString(in, at);
             }
         }
-        return new NetlinkMessage.Ack(sequence, in.getInt(body), text);
+        return new NetlinkMessage.Ack(sequence, result, text);
     }
 
     /** Returns the offset of the first attribute of the given type, or -1 if there is none. */
-    static int findAttribute(ByteBuffer in, int from, int end, int wanted) {
-        int at = from;
-        while (end - at >= RTATTR) {
+    static int findAttribute(ByteBuffer in, int start, int end, int type) {
+        int at = start;
+        while (end - at >= ATTRIBUTE_HEADER_BYTES) {
             int length = in.getShort(at) & 0xFFFF;
-            if (length < RTATTR || length > end - at) {
+            if (length < ATTRIBUTE_HEADER_BYTES || length > end - at) {
                 return -1;
             }
-            if ((in.getShort(at + 2) & ATTRIBUTE_TYPE) == wanted) {
+            if ((in.getShort(at + ATTRIBUTE_TYPE_OFFSET) & ATTRIBUTE_TYPE_MASK) == type) {
                 return at;
             }
             at += align(length);
@@ -202,13 +220,27 @@ public final class NetlinkCodec {
         return -1;
     }
 
+    /** Returns the value of the first attribute of the given type, or the default if it is missing or not 32 bits. */
+    static int findInt(ByteBuffer in, int start, int end, int type, int defaultValue) {
+        int at = findAttribute(in, start, end, type);
+        return at >= 0 && valueLength(in, at) == Integer.BYTES ? in.getInt(valueStart(at)) : defaultValue;
+    }
+
+    static int valueStart(int at) {
+        return at + ATTRIBUTE_HEADER_BYTES;
+    }
+
+    static int valueEnd(ByteBuffer in, int at) {
+        return valueStart(at) + valueLength(in, at);
+    }
+
     static int valueLength(ByteBuffer in, int at) {
-        return (in.getShort(at) & 0xFFFF) - RTATTR;
+        return (in.getShort(at) & 0xFFFF) - ATTRIBUTE_HEADER_BYTES;
     }
 
     static String readString(ByteBuffer in, int at) {
         byte[] bytes = new byte[valueLength(in, at)];
-        in.get(at + RTATTR, bytes);
+        in.get(valueStart(at), bytes);
         int length = 0;
         while (length < bytes.length && bytes[length] != 0) {
             length++;
@@ -216,6 +248,7 @@ public final class NetlinkCodec {
         return new String(bytes, 0, length, StandardCharsets.UTF_8);
     }
 
+    /** Rounds a length up to a multiple of four. */
     static int align(int length) {
         return (length + 3) & ~3;
     }

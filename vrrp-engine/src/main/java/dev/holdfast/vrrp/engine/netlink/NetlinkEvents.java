@@ -16,13 +16,8 @@ public final class NetlinkEvents implements AutoCloseable {
     private static final int RTMGRP_LINK = 0x1;
     private static final int RTMGRP_IPV4_IFADDR = 0x10;
     private static final int RTMGRP_IPV6_IFADDR = 0x100;
-    private static final int RECEIVE_BUFFER = 64 * 1024;
-    private static final int SOCKET_BUFFER = 1024 * 1024;
-
-    /** Offsets in struct nlmsghdr, netlink(7). */
-    private static final int TYPE_OFFSET = 4;
-
-    private static final int PORT_OFFSET = 12;
+    private static final int RECEIVE_BUFFER_BYTES = 64 * 1024;
+    private static final int SOCKET_BUFFER_BYTES = 1024 * 1024;
 
     private final Libc libc;
     private final int fd;
@@ -35,11 +30,11 @@ public final class NetlinkEvents implements AutoCloseable {
      */
     public NetlinkEvents(Libc libc, Arena arena) {
         this.libc = libc;
-        this.buffer = arena.allocate(RECEIVE_BUFFER, 8);
+        this.buffer = arena.allocate(RECEIVE_BUFFER_BYTES, Long.BYTES);
         this.bytes = buffer.asByteBuffer();
         MemorySegment groups = Layouts.sockaddrNl(arena, RTMGRP_LINK | RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR);
         this.fd = netlinkSocket(libc, groups, Linux.SOCK_NONBLOCK);
-        libc.setsockopt(fd, Linux.SOL_SOCKET, Linux.SO_RCVBUFFORCE, SOCKET_BUFFER);
+        libc.setsockopt(fd, Linux.SOL_SOCKET, Linux.SO_RCVBUFFORCE, SOCKET_BUFFER_BYTES);
     }
 
     /**
@@ -62,17 +57,18 @@ public final class NetlinkEvents implements AutoCloseable {
     private static long[] renewalFilter(int port) {
         int newAddress = Short.reverseBytes((short) AddressCodec.RTM_NEWADDR) & 0xFFFF;
         return new long[] {
-            Bpf.load(Bpf.LOAD_HALF, TYPE_OFFSET),
-            Bpf.instruction(Bpf.JUMP_IF_EQUAL, 0, 3, newAddress),
-            Bpf.load(Bpf.LOAD_WORD, PORT_OFFSET),
-            Bpf.instruction(Bpf.JUMP_IF_EQUAL, 0, 1, Integer.reverseBytes(port)),
+            Bpf.load(Bpf.LOAD_HALF, NetlinkCodec.TYPE_OFFSET),
+            Bpf.skipUnlessEqual(newAddress, 3), // To PASS.
+            Bpf.load(Bpf.LOAD_WORD, NetlinkCodec.PORT_OFFSET),
+            Bpf.skipUnlessEqual(Integer.reverseBytes(port), 1), // To PASS.
             Bpf.DROP,
             Bpf.PASS
         };
     }
 
-    static int netlinkSocket(Libc libc, MemorySegment address, int extraType) {
-        int type = Linux.SOCK_RAW | Linux.SOCK_CLOEXEC | extraType;
+    /** Opens and binds an rtnetlink socket with additional SOCK_* flags, and returns its descriptor. */
+    static int netlinkSocket(Libc libc, MemorySegment address, int typeFlags) {
+        int type = Linux.SOCK_RAW | Linux.SOCK_CLOEXEC | typeFlags;
         int fd = SystemCallException.check(
                 "cannot open a netlink socket", libc.socket(Linux.AF_NETLINK, type, Linux.NETLINK_ROUTE));
         int bound = libc.bind(fd, address);

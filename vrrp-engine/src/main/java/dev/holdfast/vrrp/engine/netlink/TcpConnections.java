@@ -24,37 +24,67 @@ import java.util.function.BinaryOperator;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
-/** Finds and resets TCP connections of any process. Source: sock_diag(7), linux/inet_diag.h. */
+/**
+ * Finds and resets TCP connections of any process; see sock_diag(7) and linux/inet_diag.h. Each public method uses its
+ * own short-lived instance, which owns one netlink socket. The kernel describes each TCP socket as follows, with ports
+ * and addresses in network byte order:
+ *
+ * <pre>
+ * inet_diag_msg:    u8 family | u8 state | u8 timer | u8 retransmissions | inet_diag_sockid | u32 expires
+ *                   | u32 receive queue | u32 send queue | u32 uid | u32 inode | attributes
+ * inet_diag_sockid: u16 local port | u16 remote port | u8[16] local address | u8[16] remote address
+ *                   | u32 interface | u64 cookie
+ * </pre>
+ */
 public final class TcpConnections implements AutoCloseable {
     private static final int NETLINK_SOCK_DIAG = 4;
     private static final int SOCK_DIAG_BY_FAMILY = 20;
     private static final int SOCK_DESTROY = 21;
-    private static final byte IPPROTO_TCP = 6;
-    private static final int ESTABLISHED_OR_CLOSE_WAIT = 1 << 1 | 1 << 8;
+
+    private static final int TCP_ESTABLISHED = 1;
+    private static final int TCP_CLOSE_WAIT = 8;
+    private static final int TCP_LISTEN = 10;
+    private static final int LISTED_STATES_MASK = 1 << TCP_ESTABLISHED | 1 << TCP_CLOSE_WAIT;
 
     /**
      * The size of {@code inet_diag_sockid}. It has a cookie, so a reset never hits a newer socket with the same ports.
      */
     private static final int ID_BYTES = 48;
 
+    private static final int ID_LOCAL_ADDRESS_OFFSET = 4;
+    private static final int ID_REMOTE_ADDRESS_OFFSET = 20;
+    private static final int ID_COOKIE_OFFSET = 40;
     private static final long ANY_COOKIE = -1;
 
     /** The number of retransmissions at which a connection counts as stalled. On a LAN, that takes about 6 s. */
-    private static final int STALLED_AFTER = 5;
+    private static final int STALLED_RETRANSMISSIONS = 5;
 
-    /** The attribute with {@code tcp_info}, linux/tcp.h. The attributes follow {@code inet_diag_msg}. */
+    // Offsets in inet_diag_msg.
+    private static final int STATE_OFFSET = 1;
+    private static final int TIMER_OFFSET = 2;
+    private static final int RETRANSMISSIONS_OFFSET = 3;
+    private static final int ID_OFFSET = 4;
+    private static final int RECEIVE_QUEUE_OFFSET = 56;
+    private static final int ATTRIBUTES_OFFSET = 72;
+
+    /** The value of the timer field while the retransmission timer is running. */
+    private static final int RETRANSMIT_TIMER = 1;
+
+    /** The type of the attribute that contains {@code tcp_info}. */
     private static final int INET_DIAG_INFO = 2;
 
-    private static final int ATTRIBUTES = 72;
-    private static final int IDIAG_STATE = 1;
-    private static final int IDIAG_RQUEUE = 56;
-    private static final byte TCP_LISTEN = 10;
-    private static final int TCPI_LAST_DATA_RECV = 52;
-    private static final int TCPI_BYTES_RECEIVED = 128;
+    /** The bit with which a request asks for that attribute. */
+    private static final byte WITH_TCP_INFO = 1 << (INET_DIAG_INFO - 1);
+
+    // Offsets in tcp_info, linux/tcp.h.
+    private static final int LAST_DATA_RECV_OFFSET = 52;
+    private static final int BYTES_RECEIVED_OFFSET = 128;
 
     private final Arena arena = Arena.ofConfined();
     private final Libc libc = new Libc(arena);
-    private final MemorySegment buffer = arena.allocate(32 * 1024, 8);
+    private final MemorySegment buffer = arena.allocate(32 * 1024, Long.BYTES);
+
+    /** The netlink socket, or -errno, which {@link #exchange} then returns. */
     private final int fd =
             libc.socket(Linux.AF_NETLINK, Linux.SOCK_RAW | Linux.SOCK_CLOEXEC | Linux.SOCK_NONBLOCK, NETLINK_SOCK_DIAG);
 
@@ -63,7 +93,7 @@ public final class TcpConnections implements AutoCloseable {
         /** Returns the remote address. An IPv4-mapped IPv6 address is returned as IPv4. */
         InetAddress remote() {
             byte[] address = new byte[family == Linux.AF_INET ? 4 : 16];
-            id.get(20, address);
+            id.get(ID_REMOTE_ADDRESS_OFFSET, address);
             try {
                 return InetAddress.getByAddress(address);
             } catch (UnknownHostException e) {
@@ -106,8 +136,8 @@ public final class TcpConnections implements AutoCloseable {
         try (TcpConnections sockets = new TcpConnections()) {
             sockets.list(port, (connection, socket) -> {
                 ByteBuffer info = tcpInfo(socket);
-                if (info.limit() >= TCPI_BYTES_RECEIVED + Long.BYTES && info.getLong(TCPI_BYTES_RECEIVED) > 0) {
-                    Duration age = Duration.ofMillis(Integer.toUnsignedLong(info.getInt(TCPI_LAST_DATA_RECV)));
+                if (info.limit() >= BYTES_RECEIVED_OFFSET + Long.BYTES && info.getLong(BYTES_RECEIVED_OFFSET) > 0) {
+                    Duration age = Duration.ofMillis(Integer.toUnsignedLong(info.getInt(LAST_DATA_RECV_OFFSET)));
                     silences.merge(connection.remote(), age, BinaryOperator.minBy(Comparator.naturalOrder()));
                 }
             });
@@ -122,7 +152,7 @@ public final class TcpConnections implements AutoCloseable {
      * @throws SystemCallException if the kernel does not list sockets
      */
     public static boolean hasServerEnd(InetSocketAddress server, InetSocketAddress client) {
-        return lookUp(server, client, socket -> socket.get(IDIAG_STATE) != TCP_LISTEN);
+        return lookUp(server, client, socket -> socket.get(STATE_OFFSET) != TCP_LISTEN);
     }
 
     /**
@@ -131,8 +161,11 @@ public final class TcpConnections implements AutoCloseable {
      * @throws SystemCallException if the kernel does not list sockets
      */
     public static boolean hasBacklog(InetSocketAddress server) {
+        // No connection has client port 0, so this finds the listener, whose receive queue is its backlog.
         return lookUp(
-                server, new InetSocketAddress(server.getAddress(), 0), socket -> socket.getInt(IDIAG_RQUEUE) != 0);
+                server,
+                new InetSocketAddress(server.getAddress(), 0),
+                socket -> socket.getInt(RECEIVE_QUEUE_OFFSET) != 0);
     }
 
     /** Tests the socket that a packet from the client would reach: the connection, or else the listener. */
@@ -140,9 +173,9 @@ public final class TcpConnections implements AutoCloseable {
         byte[] id = ByteBuffer.allocate(ID_BYTES)
                 .putShort((short) server.getPort())
                 .putShort((short) client.getPort())
-                .put(4, server.getAddress().getAddress())
-                .put(20, client.getAddress().getAddress())
-                .putLong(40, ANY_COOKIE)
+                .put(ID_LOCAL_ADDRESS_OFFSET, server.getAddress().getAddress())
+                .put(ID_REMOTE_ADDRESS_OFFSET, client.getAddress().getAddress())
+                .putLong(ID_COOKIE_OFFSET, ANY_COOKIE)
                 .array();
         AtomicBoolean matches = new AtomicBoolean();
         try (TcpConnections sockets = new TcpConnections()) {
@@ -161,14 +194,20 @@ public final class TcpConnections implements AutoCloseable {
 
     /** Returns a socket's {@code tcp_info}, or an empty buffer if the kernel sent none. */
     private static ByteBuffer tcpInfo(ByteBuffer socket) {
-        for (int at = ATTRIBUTES; at + 4 <= socket.limit(); at += NetlinkCodec.align(socket.getShort(at))) {
-            if (socket.getShort(at + 2) == INET_DIAG_INFO) {
-                return socket.slice(at + 4, socket.getShort(at) - 4).order(ByteOrder.nativeOrder());
+        for (int at = ATTRIBUTES_OFFSET;
+                at + NetlinkCodec.ATTRIBUTE_HEADER_BYTES <= socket.limit();
+                at += NetlinkCodec.align(socket.getShort(at))) {
+            if (socket.getShort(at + NetlinkCodec.ATTRIBUTE_TYPE_OFFSET) == INET_DIAG_INFO) {
+                return socket.slice(
+                                at + NetlinkCodec.ATTRIBUTE_HEADER_BYTES,
+                                socket.getShort(at) - NetlinkCodec.ATTRIBUTE_HEADER_BYTES)
+                        .order(ByteOrder.nativeOrder());
             }
         }
         return ByteBuffer.allocate(0);
     }
 
+    /** Returns the number of connections that were reset, not counting those that had already closed (ENOENT). */
     private int reset(List<Connection> connections) {
         int count = 0;
         for (Connection connection : connections) {
@@ -187,58 +226,60 @@ public final class TcpConnections implements AutoCloseable {
     }
 
     private List<Connection> findStalled(InetSocketAddress remote) {
-        List<Connection> all = new ArrayList<>();
+        List<Connection> stalled = new ArrayList<>();
         list(remote.getPort(), (connection, socket) -> {
-            // inet_diag_msg: family, state, timer (1: retransmit), retransmissions, id.
-            int retransmitted = socket.get(2) == 1 ? Byte.toUnsignedInt(socket.get(3)) : 0;
-            if (retransmitted >= STALLED_AFTER && connection.remote().equals(remote.getAddress())) {
-                all.add(connection);
+            int retransmissions = socket.get(TIMER_OFFSET) == RETRANSMIT_TIMER
+                    ? Byte.toUnsignedInt(socket.get(RETRANSMISSIONS_OFFSET))
+                    : 0;
+            if (retransmissions >= STALLED_RETRANSMISSIONS
+                    && connection.remote().equals(remote.getAddress())) {
+                stalled.add(connection);
             }
         });
-        return all;
+        return stalled;
     }
 
     /** Lists the connections to a remote port. The kernel cannot filter them by address. */
     private void list(int remotePort, BiConsumer<Connection, ByteBuffer> each) {
         byte[] filter = ByteBuffer.allocate(ID_BYTES)
-                .putShort((short) 0)
+                .putShort((short) 0) // Any local port.
                 .putShort((short) remotePort)
                 .array();
         // A dual-stack socket lists its IPv4 connections under IPv6.
         for (int family : List.of(Linux.AF_INET, Linux.AF_INET6)) {
             int result = exchange(SOCK_DIAG_BY_FAMILY, NetlinkCodec.NLM_F_DUMP, family, filter, socket -> {
                 byte[] id = new byte[ID_BYTES];
-                socket.get(4, id);
+                socket.get(ID_OFFSET, id);
                 each.accept(new Connection(family, ByteBuffer.wrap(id)), socket.order(ByteOrder.nativeOrder()));
             });
             SystemCallException.check("cannot list the TCP connections", result);
         }
     }
 
-    /** Sends an {@code inet_diag_req_v2}; returns 0 or -errno. */
+    /** Sends an {@code inet_diag_req_v2}, passes on each {@code inet_diag_msg} of the response, and returns 0 or -errno. */
     private int exchange(int type, int flags, int family, byte[] id, Consumer<ByteBuffer> sockets) {
         if (fd < 0) {
             return fd;
         }
         ByteBuffer bytes = buffer.asByteBuffer().order(ByteOrder.nativeOrder());
-        NetlinkCodec.header(bytes, type, NetlinkCodec.NLM_F_REQUEST | flags, 1);
+        NetlinkCodec.beginMessage(bytes, type, NetlinkCodec.NLM_F_REQUEST | flags, /* sequence= */ 1);
         bytes.put((byte) family)
-                .put(IPPROTO_TCP)
-                .put((byte) (1 << (INET_DIAG_INFO - 1)))
-                .put((byte) 0)
-                .putInt(ESTABLISHED_OR_CLOSE_WAIT)
+                .put((byte) Linux.IPPROTO_TCP)
+                .put(WITH_TCP_INFO)
+                .put((byte) 0) // Padding.
+                .putInt(LISTED_STATES_MASK)
                 .put(id);
-        NetlinkCodec.finish(bytes, 0);
+        NetlinkCodec.endMessage(bytes, 0);
         long length = libc.sendto(fd, buffer, bytes.position(), 0, Layouts.sockaddrNl(arena, 0));
         while (length > 0) {
             length = libc.recv(fd, buffer, 0);
             for (int at = 0; at < length; at += NetlinkCodec.align(bytes.getInt(at))) {
-                int body = at + NetlinkCodec.HEADER;
-                if (bytes.getShort(at + 4) != SOCK_DIAG_BY_FAMILY) {
+                int body = at + NetlinkCodec.HEADER_BYTES;
+                if (bytes.getShort(at + NetlinkCodec.TYPE_OFFSET) != SOCK_DIAG_BY_FAMILY) {
                     // NLMSG_DONE and NLMSG_ERROR both start with the result.
                     return bytes.getInt(body);
                 }
-                sockets.accept(bytes.slice(body, bytes.getInt(at) - NetlinkCodec.HEADER));
+                sockets.accept(bytes.slice(body, bytes.getInt(at) - NetlinkCodec.HEADER_BYTES));
             }
         }
         return (int) length;

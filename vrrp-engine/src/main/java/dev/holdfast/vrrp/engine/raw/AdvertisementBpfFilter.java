@@ -10,29 +10,29 @@ import org.jspecify.annotations.Nullable;
 /** Builds the classic BPF program with which the kernel filters advertisements by sender and virtual router ID. */
 final class AdvertisementBpfFilter {
     /** The offset of the source address in the IP header. */
-    private static final int IPV4_SOURCE = 12;
+    private static final int IPV4_SOURCE_OFFSET = 12;
 
-    private static final int IPV6_SOURCE = 8;
+    private static final int IPV6_SOURCE_OFFSET = 8;
 
     private AdvertisementBpfFilter() {}
 
     /**
      * Builds the program.
      *
-     * @param load the instructions that load the virtual router ID into the accumulator
+     * @param loadId the instructions that load the virtual router ID into the accumulator
      * @param virtualRouterIds the IDs to accept, or null for all
      * @param blockedSenders the source addresses to drop
      */
-    static long[] program(long[] load, int @Nullable [] virtualRouterIds, Collection<IpAddress> blockedSenders) {
+    static long[] program(long[] loadId, int @Nullable [] virtualRouterIds, Collection<IpAddress> blockedSenders) {
         LongStream.Builder program = LongStream.builder();
         for (IpAddress sender : blockedSenders) {
-            int source = sender.family() == IpFamily.IPV4 ? IPV4_SOURCE : IPV6_SOURCE;
-            Bpf.endIfEqual(program, Bpf.NETWORK_HEADER + source, sender.toBytes(), Bpf.DROP);
+            int sourceOffset = sender.family() == IpFamily.IPV4 ? IPV4_SOURCE_OFFSET : IPV6_SOURCE_OFFSET;
+            Bpf.endIfEqual(program, Bpf.NETWORK_HEADER + sourceOffset, sender.toBytes(), Bpf.DROP);
         }
         if (virtualRouterIds == null) {
             return program.add(Bpf.PASS).build().toArray();
         }
-        LongStream.of(load).forEach(program);
+        LongStream.of(loadId).forEach(program);
         return Bpf.passOnly(program, virtualRouterIds);
     }
 }

@@ -24,8 +24,13 @@ import org.jspecify.annotations.Nullable;
 public final class AdvertisementFrames implements AutoCloseable {
 
     private final Arena arena = Arena.ofConfined();
+
+    /** For each destination, the {@code struct msghdr} to send. */
     private final MemorySegment[] messages;
-    private final ByteBuffer[] contents;
+
+    /** For each destination, a view of the VRRP message that its {@code msghdr} points to, without the IP header. */
+    private final ByteBuffer[] payloads;
+
     private final IpAddress source;
     private final List<IpAddress> destinations;
     private final @Nullable HmacAuthentication hmac;
@@ -60,20 +65,18 @@ public final class AdvertisementFrames implements AutoCloseable {
         this.destinations = addressing.destinations();
         this.hmac = signs ? hmac : null;
         this.messages = new MemorySegment[destinations.size()];
-        this.contents = new ByteBuffer[destinations.size()];
+        this.payloads = new ByteBuffer[destinations.size()];
         for (int i = 0; i < messages.length; i++) {
             IpAddress destination = destinations.get(i);
+            // An IPv4 socket expects the IP header in the data (IP_HDRINCL). For IPv6, the kernel adds it.
             int headerLength = destination.family() == IpFamily.IPV4 ? Ipv4Header.MIN_LENGTH : 0;
-            MemorySegment data = arena.allocate(headerLength + length, 8);
-            contents[i] = data.asSlice(headerLength).asByteBuffer();
+            MemorySegment data = arena.allocate(headerLength + length, Long.BYTES);
+            payloads[i] = data.asSlice(headerLength).asByteBuffer();
+            IpAddress checksumDestination = addressing.groupInChecksum() && destination.family() == IpFamily.IPV4
+                    ? Advertisement.GROUP_IPV4
+                    : destination;
             AdvertisementWriter.encode(
-                    advertisement,
-                    source,
-                    addressing.groupInChecksum() && destination.family() == IpFamily.IPV4
-                            ? Advertisement.GROUP_IPV4
-                            : destination,
-                    addressing.pseudoHeader(),
-                    contents[i].duplicate());
+                    advertisement, source, checksumDestination, addressing.pseudoHeader(), payloads[i].duplicate());
             messages[i] = message(data, destination, addressing);
         }
     }
@@ -129,14 +132,14 @@ public final class AdvertisementFrames implements AutoCloseable {
 
     /** Signs once and copies the trailer, because all peers must see the same sequence number. */
     private void sign(HmacAuthentication signer) {
-        for (int i = 0; i < contents.length; i++) {
-            ByteBuffer signed = contents[i];
+        for (int i = 0; i < payloads.length; i++) {
+            ByteBuffer signed = payloads[i];
             if (i == 0) {
                 Instant now = Instant.now();
                 signer.sign(signed, source.high(), source.low(), now.getEpochSecond(), now.getNano());
             } else {
                 int trailerAt = signed.limit() - HmacAuthentication.TRAILER_LENGTH;
-                signed.put(trailerAt, contents[0], trailerAt, HmacAuthentication.TRAILER_LENGTH);
+                signed.put(trailerAt, payloads[0], trailerAt, HmacAuthentication.TRAILER_LENGTH);
             }
             AdvertisementWriter.updateChecksumForTrailer(signed, source, destinations.get(i));
         }

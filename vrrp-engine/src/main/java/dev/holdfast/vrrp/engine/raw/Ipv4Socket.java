@@ -27,10 +27,10 @@ sealed class Ipv4Socket extends RawSocket permits OwnerAdvertisementSocket {
     @Override
     void configure() {
         // By default, a socket receives the traffic of every group that any socket on this host has joined.
-        set("IP_MULTICAST_ALL", Linux.IPPROTO_IP, Linux.IP_MULTICAST_ALL, 0);
-        set("IP_HDRINCL", Linux.IPPROTO_IP, Linux.IP_HDRINCL, 1);
-        set("IP_MULTICAST_LOOP", Linux.IPPROTO_IP, Linux.IP_MULTICAST_LOOP, 0);
-        MemorySegment interfaceAlone = Layouts.ipMreqn(arena, 0, ifindex);
+        setRequiredOption("IP_MULTICAST_ALL", Linux.IPPROTO_IP, Linux.IP_MULTICAST_ALL, 0);
+        setRequiredOption("IP_HDRINCL", Linux.IPPROTO_IP, Linux.IP_HDRINCL, 1);
+        setRequiredOption("IP_MULTICAST_LOOP", Linux.IPPROTO_IP, Linux.IP_MULTICAST_LOOP, 0);
+        MemorySegment interfaceAlone = Layouts.ipMreqn(arena, /* group= */ 0, ifindex);
         SystemCallException.check(
                 "cannot set the raw socket's multicast interface",
                 libc.setsockopt(fd, Linux.IPPROTO_IP, Linux.IP_MULTICAST_IF, interfaceAlone));
@@ -38,11 +38,11 @@ sealed class Ipv4Socket extends RawSocket permits OwnerAdvertisementSocket {
 
     @Override
     long[] loadVirtualRouterId() {
-        return new long[] {Bpf.load(Bpf.LOAD_HEADER_LENGTH, 0), Bpf.load(Bpf.LOAD_BYTE_INDEXED, 1)};
+        return new long[] {Bpf.load(Bpf.LOAD_HEADER_LENGTH, 0), Bpf.load(Bpf.LOAD_BYTE_INDEXED, VRID_OFFSET)};
     }
 
     @Override
-    int membership(IpAddress group, boolean member) {
+    int setMembership(IpAddress group, boolean member) {
         return libc.setsockopt(
                 fd,
                 Linux.IPPROTO_IP,

@@ -23,23 +23,24 @@ final class Ipv6Socket extends RawSocket {
 
     @Override
     void configure() {
-        set("IPV6_MULTICAST_ALL", Linux.IPPROTO_IPV6, Linux.IPV6_MULTICAST_ALL, 0);
-        set("IPV6_UNICAST_HOPS", Linux.IPPROTO_IPV6, Linux.IPV6_UNICAST_HOPS, Advertisement.HOP_LIMIT);
-        set("IPV6_MULTICAST_HOPS", Linux.IPPROTO_IPV6, Linux.IPV6_MULTICAST_HOPS, Advertisement.HOP_LIMIT);
-        set("IPV6_MULTICAST_LOOP", Linux.IPPROTO_IPV6, Linux.IPV6_MULTICAST_LOOP, 0);
-        set("IPV6_MULTICAST_IF", Linux.IPPROTO_IPV6, Linux.IPV6_MULTICAST_IF, ifindex);
-        set("IPV6_RECVHOPLIMIT", Linux.IPPROTO_IPV6, Linux.IPV6_RECVHOPLIMIT, 1);
-        set("IPV6_RECVPKTINFO", Linux.IPPROTO_IPV6, Linux.IPV6_RECVPKTINFO, 1);
+        setRequiredOption("IPV6_MULTICAST_ALL", Linux.IPPROTO_IPV6, Linux.IPV6_MULTICAST_ALL, 0);
+        setRequiredOption("IPV6_UNICAST_HOPS", Linux.IPPROTO_IPV6, Linux.IPV6_UNICAST_HOPS, Advertisement.HOP_LIMIT);
+        setRequiredOption(
+                "IPV6_MULTICAST_HOPS", Linux.IPPROTO_IPV6, Linux.IPV6_MULTICAST_HOPS, Advertisement.HOP_LIMIT);
+        setRequiredOption("IPV6_MULTICAST_LOOP", Linux.IPPROTO_IPV6, Linux.IPV6_MULTICAST_LOOP, 0);
+        setRequiredOption("IPV6_MULTICAST_IF", Linux.IPPROTO_IPV6, Linux.IPV6_MULTICAST_IF, ifindex);
+        setRequiredOption("IPV6_RECVHOPLIMIT", Linux.IPPROTO_IPV6, Linux.IPV6_RECVHOPLIMIT, 1);
+        setRequiredOption("IPV6_RECVPKTINFO", Linux.IPPROTO_IPV6, Linux.IPV6_RECVPKTINFO, 1);
         libc.setsockopt(fd, Linux.IPPROTO_IPV6, Linux.IPV6_TCLASS, TRAFFIC_CLASS_CONTROL);
     }
 
     @Override
     long[] loadVirtualRouterId() {
-        return new long[] {Bpf.load(Bpf.LOAD_BYTE, 1)};
+        return new long[] {Bpf.load(Bpf.LOAD_BYTE, VRID_OFFSET)};
     }
 
     @Override
-    int membership(IpAddress group, boolean member) {
+    int setMembership(IpAddress group, boolean member) {
         return libc.setsockopt(
                 fd,
                 Linux.IPPROTO_IPV6,
@@ -56,6 +57,7 @@ final class Ipv6Socket extends RawSocket {
 
     @Override
     public @Nullable RejectReason readHeader() {
+        // The kernel has already validated and removed the IPv6 header, so there is nothing to reject.
         return null;
     }
 

@@ -15,9 +15,15 @@ import java.util.stream.LongStream;
  * packet socket sees them before that.
  */
 final class OwnerAdvertisementSocket extends Ipv4Socket {
+    // Offsets in the IPv4 header.
     private static final int PROTOCOL_OFFSET = 9;
     private static final int SOURCE_OFFSET = 12;
-    private static final byte[] ANY = new byte[6];
+
+    /** The filter has five fixed instructions, and two for each source. */
+    private static final int MAX_SOURCES = (Bpf.MAX_INSTRUCTIONS - 5) / 2;
+
+    /** A placeholder, because bind(2) only uses the protocol and the interface of a link-layer address. */
+    private static final byte[] UNUSED_MAC = new byte[6];
 
     private final Collection<IpAddress> sources;
 
@@ -37,18 +43,18 @@ final class OwnerAdvertisementSocket extends Ipv4Socket {
                 Bpf.attach(libc, fd, program(sources)));
         SystemCallException.check(
                 "cannot bind the packet socket for advertisements",
-                libc.bind(fd, Layouts.sockaddrLl(arena, Linux.ETH_P_IP, ifindex, ANY)));
+                libc.bind(fd, Layouts.sockaddrLl(arena, Linux.ETH_P_IP, ifindex, UNUSED_MAC)));
     }
 
     /** Accepts advertisements from these sources. Sources that do not fit into one program are left out. */
     static long[] program(Collection<IpAddress> sources) {
         int[] wanted = sources.stream()
                 .mapToInt(address -> (int) address.low())
-                .limit((Bpf.MAX_INSTRUCTIONS - 5) / 2)
+                .limit(MAX_SOURCES)
                 .toArray();
         LongStream.Builder program = LongStream.builder()
                 .add(Bpf.load(Bpf.LOAD_BYTE, PROTOCOL_OFFSET))
-                .add(Bpf.instruction(Bpf.JUMP_IF_EQUAL, 1, 0, Linux.IPPROTO_VRRP))
+                .add(Bpf.skipIfEqual(Linux.IPPROTO_VRRP, 1))
                 .add(Bpf.DROP)
                 .add(Bpf.load(Bpf.LOAD_WORD, SOURCE_OFFSET));
         return Bpf.passOnly(program, wanted);

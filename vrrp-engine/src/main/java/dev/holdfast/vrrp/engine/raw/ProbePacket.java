@@ -30,17 +30,39 @@ import java.nio.ByteBuffer;
  * @param remote the other host, or a group
  */
 public record ProbePacket(int protocol, int port, int size, int ifindex, IpAddress local, IpAddress remote) {
-    private static final int MIN_LENGTH = 20;
+    private static final int IPV4_HEADER_BYTES = 20;
+    private static final int IPV6_HEADER_BYTES = 40;
+
+    /** The minimum size without the IP header, which is that of a TCP header. */
+    private static final int MIN_PAYLOAD_BYTES = 20;
+
+    /** The first four bytes of a VRRP probe: version 3, with type, virtual router ID, priority and count all 0. */
     private static final int VRRP_START = 0x3000_0000;
+
+    // Offsets in the TCP and UDP headers, which both begin with the two ports.
+    private static final int SOURCE_PORT_OFFSET = 0;
+    private static final int DESTINATION_PORT_OFFSET = 2;
+    private static final int TCP_SEQUENCE_OFFSET = 4;
+    private static final int TCP_FLAGS_OFFSET = 12;
+    private static final int TCP_CHECKSUM_OFFSET = 16;
+    private static final int UDP_LENGTH_OFFSET = 4;
+    private static final int UDP_CHECKSUM_OFFSET = 6;
+    private static final int VXLAN_PAYLOAD_OFFSET = 16;
+
+    /** A header length of five words, and the SYN flag. */
     private static final short TCP_SYN = 0x5002;
-    private static final int RECEIVE_BUFFER = 8192;
+
+    private static final int RECEIVE_BUFFER_BYTES = 8192;
 
     /** The first source port, which is above Linux's range of ephemeral ports. */
     private static final int FIRST_SOURCE_PORT = 61000;
 
+    /** The bits of the mark that are added to the first source port. */
+    private static final int SOURCE_PORT_MASK = 0xFFF;
+
     /** Returns whether a VRRP message is a probe. */
     public static boolean isProbe(ByteBuffer message) {
-        return message.remaining() == MIN_LENGTH && message.getInt(message.position()) == VRRP_START;
+        return message.remaining() == MIN_PAYLOAD_BYTES && message.getInt(message.position()) == VRRP_START;
     }
 
     /** Sends the packet with a mark, and returns 0 or -errno. EPERM means that this host's firewall dropped it. */
@@ -58,10 +80,12 @@ public record ProbePacket(int protocol, int port, int size, int ifindex, IpAddre
                 libc.setsockopt(fd, Linux.IPPROTO_IP, Linux.IP_MTU_DISCOVER, 0);
                 check(libc.setsockopt(fd, Linux.SOL_SOCKET, Linux.SO_BINDTOIFINDEX, ifindex));
                 int bound = libc.bind(fd, address(arena, local));
-                MemorySegment data = arena.allocateFrom(ValueLayout.JAVA_BYTE, bytes(mark));
-                return bound < 0
-                        ? bound
-                        : (int) Math.min(0, libc.sendto(fd, data, data.byteSize(), 0, address(arena, remote)));
+                MemorySegment data = arena.allocateFrom(ValueLayout.JAVA_BYTE, payload(mark));
+                if (bound < 0) {
+                    return bound;
+                }
+                long sent = libc.sendto(fd, data, data.byteSize(), 0, address(arena, remote));
+                return sent < 0 ? (int) sent : 0;
             } finally {
                 libc.close(fd);
             }
@@ -74,30 +98,18 @@ public record ProbePacket(int protocol, int port, int size, int ifindex, IpAddre
             Libc libc = new Libc(arena);
             int fd = open(libc);
             try {
+                // A raw socket receives from the moment it is opened, so drop everything until it is set up.
                 check(Bpf.attach(libc, fd, Bpf.DROP));
                 MemorySegment ignored = arena.allocate(1);
                 while (libc.recv(fd, ignored, 0) >= 0) {
                     // Discard the packets that arrived before the filter was attached.
                 }
-                libc.setsockopt(fd, Linux.SOL_SOCKET, Linux.SO_RCVBUFFORCE, RECEIVE_BUFFER);
+                libc.setsockopt(fd, Linux.SOL_SOCKET, Linux.SO_RCVBUFFORCE, RECEIVE_BUFFER_BYTES);
                 check(libc.setsockopt(fd, Linux.SOL_SOCKET, Linux.SO_BINDTOIFINDEX, ifindex));
-                if (!remote.isMulticast()) {
-                    // The kernel then copies no other host's traffic for this socket.
-                    check(libc.bind(fd, address(arena, local)));
-                    check(libc.connect(fd, address(arena, remote)));
-                } else if (isIpv4()) {
-                    check(libc.setsockopt(
-                            fd,
-                            Linux.IPPROTO_IP,
-                            Linux.IP_ADD_MEMBERSHIP,
-                            Layouts.ipMreqn(arena, remote.low(), ifindex)));
-                } else {
-                    MemorySegment group = Ipv6Layouts.mreq(arena, remote.high(), remote.low(), ifindex);
-                    check(libc.setsockopt(fd, Linux.IPPROTO_IPV6, Linux.IPV6_ADD_MEMBERSHIP, group));
-                }
+                connectOrJoinGroup(libc, arena, fd);
                 // Only IPv4 sockets see the IP header.
-                long load = Bpf.load(Bpf.LOAD_WORD, byFamily(20, 0) + markOffset());
-                check(Bpf.attach(libc, fd, load, Bpf.instruction(Bpf.JUMP_IF_EQUAL, 0, 1, mark), Bpf.PASS, Bpf.DROP));
+                long loadMark = Bpf.load(Bpf.LOAD_WORD, byFamily(IPV4_HEADER_BYTES, 0) + markOffset());
+                check(Bpf.attach(libc, fd, loadMark, Bpf.skipUnlessEqual(mark, 1), Bpf.PASS, Bpf.DROP));
                 return new Listener(fd);
             } catch (SystemCallException e) {
                 libc.close(fd);
@@ -106,9 +118,25 @@ public record ProbePacket(int protocol, int port, int size, int ifindex, IpAddre
         }
     }
 
+    private void connectOrJoinGroup(Libc libc, Arena arena, int fd) {
+        if (!remote.isMulticast()) {
+            // The kernel then copies no other host's traffic for this socket.
+            check(libc.bind(fd, address(arena, local)));
+            check(libc.connect(fd, address(arena, remote)));
+        } else if (isIpv4()) {
+            check(libc.setsockopt(
+                    fd, Linux.IPPROTO_IP, Linux.IP_ADD_MEMBERSHIP, Layouts.ipMreqn(arena, remote.low(), ifindex)));
+        } else {
+            MemorySegment group = Ipv6Layouts.mreq(arena, remote.high(), remote.low(), ifindex);
+            check(libc.setsockopt(fd, Linux.IPPROTO_IPV6, Linux.IPV6_ADD_MEMBERSHIP, group));
+        }
+    }
+
     /** A socket that waits for one packet, and closes when it has seen it. */
     public static final class Listener implements AutoCloseable {
+        /** The socket, or -1 after it has been closed. */
         private int fd;
+
         private boolean arrived;
 
         private Listener(int fd) {
@@ -119,7 +147,7 @@ public record ProbePacket(int protocol, int port, int size, int ifindex, IpAddre
         public synchronized boolean arrived() {
             try (Arena arena = Arena.ofConfined()) {
                 // The first call may report an ICMP error instead.
-                for (int i = 0; i < 2 && fd >= 0; i++) {
+                for (int attempt = 0; attempt < 2 && fd >= 0; attempt++) {
                     if (new Libc(arena).recv(fd, arena.allocate(1), 0) >= 0) {
                         arrived = true;
                         close();
@@ -142,25 +170,37 @@ public record ProbePacket(int protocol, int port, int size, int ifindex, IpAddre
 
     /** Returns the offset of the mark, which is TCP's sequence number, or else follows the UDP and VXLAN headers. */
     private int markOffset() {
-        return protocol == Linux.IPPROTO_TCP ? 4 : 16;
+        return protocol == Linux.IPPROTO_TCP ? TCP_SEQUENCE_OFFSET : VXLAN_PAYLOAD_OFFSET;
     }
 
-    private byte[] bytes(int mark) {
-        int length = Math.max(MIN_LENGTH, size - byFamily(20, 40)) & ~1;
+    /** Builds the packet without its IP header, which the kernel adds. */
+    private byte[] payload(int mark) {
+        // The length is rounded down to an even number, because the checksum adds 16-bit words.
+        int length = Math.max(MIN_PAYLOAD_BYTES, size - byFamily(IPV4_HEADER_BYTES, IPV6_HEADER_BYTES)) & ~1;
         ByteBuffer packet = ByteBuffer.allocate(length).putInt(markOffset(), mark);
         if (protocol == Linux.IPPROTO_VRRP) {
             return packet.putInt(0, VRRP_START).array();
         }
         boolean tcp = protocol == Linux.IPPROTO_TCP;
-        packet.putShort(0, (short) (FIRST_SOURCE_PORT + (mark & 0xFFF))).putShort(2, (short) port);
-        packet.putShort(tcp ? 12 : 4, tcp ? TCP_SYN : (short) length);
+        packet.putShort(SOURCE_PORT_OFFSET, (short) (FIRST_SOURCE_PORT + (mark & SOURCE_PORT_MASK)));
+        packet.putShort(DESTINATION_PORT_OFFSET, (short) port);
+        if (tcp) {
+            packet.putShort(TCP_FLAGS_OFFSET, TCP_SYN);
+        } else {
+            packet.putShort(UDP_LENGTH_OFFSET, (short) length);
+        }
         // Connection tracking classifies a packet with a wrong checksum (RFC 1071) as invalid.
-        int sum = protocol + length + sum(local.toBytes()) + sum(remote.toBytes()) + sum(packet.array());
-        return packet.putShort(tcp ? 16 : 6, (short) ~(sum % 0xFFFF)).array();
+        int pseudoHeaderSum = protocol + length + sumOfWords(local.toBytes()) + sumOfWords(remote.toBytes());
+        int sum = pseudoHeaderSum + sumOfWords(packet.array());
+        // The remainder folds the carries back in, as one's complement addition does.
+        short checksum = (short) ~(sum % 0xFFFF);
+        return packet.putShort(tcp ? TCP_CHECKSUM_OFFSET : UDP_CHECKSUM_OFFSET, checksum)
+                .array();
     }
 
-    private static int sum(byte[] words) {
-        return ByteBuffer.wrap(words).asCharBuffer().chars().sum();
+    /** Adds up the bytes as unsigned, big-endian 16-bit words. */
+    private static int sumOfWords(byte[] bytes) {
+        return ByteBuffer.wrap(bytes).asCharBuffer().chars().sum();
     }
 
     private int open(Libc libc) {

@@ -21,17 +21,17 @@ import org.jspecify.annotations.Nullable;
  */
 public abstract sealed class RawSocket implements ReceivedDatagram, AutoCloseable permits Ipv4Socket, Ipv6Socket {
     /** The size of the read buffer, which is enough for an IPv4 advertisement with 255 addresses and a trailer. */
-    private static final int MAX_DATAGRAM = 2048;
+    private static final int MAX_DATAGRAM_BYTES = 2048;
 
     /** Room for 255 instances that advertise at the same moment, several times over. */
-    private static final int RECEIVE_BUFFER = 1024 * 1024;
+    private static final int RECEIVE_BUFFER_BYTES = 1024 * 1024;
 
     /**
      * Packets that are waiting for ARP to resolve a dead peer count against the send buffer, with up to 208 KiB per
      * peer (unres_qlen_bytes). That alone would fill the default buffer. This limit allows for dozens of dead peers,
      * and does not reserve any memory.
      */
-    private static final int SEND_BUFFER = 8 * 1024 * 1024;
+    private static final int SEND_BUFFER_BYTES = 8 * 1024 * 1024;
 
     /** The traffic class "internetwork control", which keepalived also uses. RFC 9568 does not specify one. */
     static final int TRAFFIC_CLASS_CONTROL = 0xC0;
@@ -39,11 +39,14 @@ public abstract sealed class RawSocket implements ReceivedDatagram, AutoCloseabl
     /** The highest SO_PRIORITY that can be set without CAP_NET_ADMIN. */
     private static final int PRIORITY_CONTROL = 6;
 
+    /** The offset of the virtual router ID in a VRRP message. */
+    static final int VRID_OFFSET = 1;
+
     final Libc libc;
     final int ifindex;
     final int fd;
     final Arena arena = Arena.ofConfined();
-    final MemorySegment buffer = arena.allocate(MAX_DATAGRAM, 8);
+    final MemorySegment buffer = arena.allocate(MAX_DATAGRAM_BYTES, Long.BYTES);
     final ByteBuffer bytes = buffer.asByteBuffer();
     private final Set<IpAddress> joined = new HashSet<>();
     private boolean sendOnly;
@@ -71,12 +74,12 @@ public abstract sealed class RawSocket implements ReceivedDatagram, AutoCloseabl
         };
         try {
             SystemCallException.check("cannot open a raw socket", socket.fd);
-            socket.set("SO_BINDTOIFINDEX", Linux.SOL_SOCKET, Linux.SO_BINDTOIFINDEX, ifindex);
+            socket.setRequiredOption("SO_BINDTOIFINDEX", Linux.SOL_SOCKET, Linux.SO_BINDTOIFINDEX, ifindex);
             socket.configure();
             // The remaining options are optional; advertisements work without them.
             libc.setsockopt(socket.fd, Linux.SOL_SOCKET, Linux.SO_PRIORITY, PRIORITY_CONTROL);
-            libc.setsockopt(socket.fd, Linux.SOL_SOCKET, Linux.SO_SNDBUFFORCE, SEND_BUFFER);
-            libc.setsockopt(socket.fd, Linux.SOL_SOCKET, Linux.SO_RCVBUFFORCE, RECEIVE_BUFFER);
+            libc.setsockopt(socket.fd, Linux.SOL_SOCKET, Linux.SO_SNDBUFFORCE, SEND_BUFFER_BYTES);
+            libc.setsockopt(socket.fd, Linux.SOL_SOCKET, Linux.SO_RCVBUFFORCE, RECEIVE_BUFFER_BYTES);
             return socket;
         } catch (SystemCallException e) {
             socket.close();
@@ -115,7 +118,7 @@ public abstract sealed class RawSocket implements ReceivedDatagram, AutoCloseabl
             SystemCallException.check(
                     "cannot attach a filter to the raw socket", Bpf.attach(libc, socket.fd, Bpf.DROP));
             if (family == IpFamily.IPV6) {
-                socket.set("IPV6_FREEBIND", Linux.IPPROTO_IPV6, Linux.IPV6_FREEBIND, 1);
+                socket.setRequiredOption("IPV6_FREEBIND", Linux.IPPROTO_IPV6, Linux.IPV6_FREEBIND, 1);
             }
             return socket;
         } catch (SystemCallException e) {
@@ -128,9 +131,10 @@ public abstract sealed class RawSocket implements ReceivedDatagram, AutoCloseabl
     abstract void configure();
 
     /** Joins or leaves a multicast group on the interface, and returns 0 or -errno. */
-    abstract int membership(IpAddress group, boolean member);
+    abstract int setMembership(IpAddress group, boolean member);
 
-    final void set(String option, int level, int name, int value) {
+    /** Sets a socket option, and throws a {@link SystemCallException} that names it if that fails. */
+    final void setRequiredOption(String option, int level, int name, int value) {
         SystemCallException.check("cannot set " + option + " on a raw socket", libc.setsockopt(fd, level, name, value));
     }
 
@@ -145,11 +149,13 @@ public abstract sealed class RawSocket implements ReceivedDatagram, AutoCloseabl
         }
         for (IpAddress group : groups) {
             if (!joined.contains(group)) {
-                SystemCallException.check("cannot join multicast group " + group, membership(group, true));
+                SystemCallException.check(
+                        "cannot join multicast group " + group, setMembership(group, /* member= */ true));
                 joined.add(group);
             }
         }
-        joined.removeIf(group -> !groups.contains(group) && membership(group, false) >= 0);
+        // A group that cannot be left stays in the set, so that the next call tries again.
+        joined.removeIf(group -> !groups.contains(group) && setMembership(group, /* member= */ false) >= 0);
     }
 
     /**

@@ -111,7 +111,7 @@ class AddressCodecTest {
 
     @Test
     void roundTripsRequest() {
-        ByteBuffer out = ByteBuffer.allocate(2 * NetlinkCodec.MAX_REQUEST);
+        ByteBuffer out = ByteBuffer.allocate(2 * NetlinkCodec.MAX_REQUEST_BYTES);
         HostAddress vip = new HostAddress(3, IpAddress.parse("10.77.0.100"), 24, 0, 0, HostAddress.HOLDFAST);
         AddressCodec.addAddress(out, 5, AddressRequest.of(vip, 0));
         AddressCodec.removeAddress(out, 6, 4, IpAddress.parse("fd00::70"), 128);
@@ -128,7 +128,7 @@ class AddressCodecTest {
     /** Otherwise, each VIP that the engine adds would count as a change to the host, and wake all instances. */
     @Test
     void ignoresSecondaryFlag() {
-        ByteBuffer out = ByteBuffer.allocate(NetlinkCodec.MAX_REQUEST);
+        ByteBuffer out = ByteBuffer.allocate(NetlinkCodec.MAX_REQUEST_BYTES);
         HostAddress second = address(3, "10.77.0.100", 24, HostAddress.IFA_F_SECONDARY, 0);
         AddressCodec.addAddress(out, 5, AddressRequest.of(second, 0));
         assertThat(read(Arrays.copyOf(out.array(), out.position())))
@@ -137,7 +137,7 @@ class AddressCodecTest {
 
     @Test
     void writesEqualLifetimesAndAllOnesForInfinity() {
-        ByteBuffer out = ByteBuffer.allocate(NetlinkCodec.MAX_REQUEST);
+        ByteBuffer out = ByteBuffer.allocate(NetlinkCodec.MAX_REQUEST_BYTES);
         AddressCodec.renewAddress(out, 5, AddressRequest.of(address(3, "fd00::70", 128, 0, 0), 4));
         // struct ifa_cacheinfo is last: preferred, valid, created, updated.
         assertThat(out.getInt(out.position() - 16)).isEqualTo(4);

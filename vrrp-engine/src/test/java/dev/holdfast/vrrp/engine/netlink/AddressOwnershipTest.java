@@ -26,14 +26,14 @@ class AddressOwnershipTest {
     @Test
     void recognizesOwnAddressesByMarkersOnOlderKernels() {
         int nodad = HostAddress.IFA_F_NODAD;
-        assertThat(AddressOwnership.protocol(IpFamily.IPV4, AddressOwnership.FLAG | nodad, 0))
+        assertThat(AddressOwnership.protocol(IpFamily.IPV4, AddressOwnership.IPV4_MARKER_FLAG | nodad, 0))
                 .isEqualTo(HostAddress.HOLDFAST);
         assertThat(AddressOwnership.protocol(IpFamily.IPV4, nodad, 0)).isZero();
-        assertThat(AddressOwnership.protocol(IpFamily.IPV6, nodad, AddressOwnership.DEFAULT_METRIC))
+        assertThat(AddressOwnership.protocol(IpFamily.IPV6, nodad, AddressOwnership.IPV6_MARKER_METRIC))
                 .isEqualTo(HostAddress.HOLDFAST);
         // As with "ip addr add ... nodad".
         assertThat(AddressOwnership.protocol(IpFamily.IPV6, nodad, 0)).isZero();
-        assertThat(AddressOwnership.protocol(IpFamily.IPV6, 0, AddressOwnership.DEFAULT_METRIC))
+        assertThat(AddressOwnership.protocol(IpFamily.IPV6, 0, AddressOwnership.IPV6_MARKER_METRIC))
                 .isZero();
     }
 }

@@ -68,7 +68,7 @@ class NetlinkCodecFuzzTest {
     /** Checks that the address survives a round trip through a request, except for the fields that the kernel sets. */
     private static void assertRoundTrips(HostAddress address) {
         assertThat(address.address().family()).isIn((Object[]) IpFamily.values());
-        ByteBuffer request = ByteBuffer.allocate(NetlinkCodec.MAX_REQUEST);
+        ByteBuffer request = ByteBuffer.allocate(NetlinkCodec.MAX_REQUEST_BYTES);
         AddressCodec.addAddress(request, 1, AddressRequest.of(address, 4));
         List<NetlinkMessage> messages = new ArrayList<>();
         assertThat(NetlinkCodec.read(request.flip(), messages::add)).isTrue();
