@@ -67,7 +67,7 @@
     <holdfast.tests.skip-lab>${skipTests}</holdfast.tests.skip-lab>
     <skipTests>false</skipTests>
     <holdfast.tests.jvms>2</holdfast.tests.jvms>
-    <holdfast.tests.options>-XX:+UseSerialGC -Xmn128m --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</holdfast.tests.options>
+    <holdfast.tests.options>-XX:+UseSerialGC -Xmn128m --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -Dsun.net.http.allowRestrictedHeaders=true</holdfast.tests.options>
     <!-- Use only the C1 compiler, as the agent does. C2 only pays off in modules with long simulations. -->
     <holdfast.tests.compiler>-XX:TieredStopAtLevel=1</holdfast.tests.compiler>
     <!-- Tests provoke warnings and stack traces. Each class's output goes to target/surefire-reports/CLASS-output.txt. -->

@@ -17,6 +17,8 @@ public final class Main {
 
     /** Runs the command and exits. */
     public static void main(String[] args) {
+        // Lets an HTTP check set the Host header. The JDK reads this property only once, before its first request.
+        System.setProperty("sun.net.http.allowRestrictedHeaders", "true");
         PrintWriter out = new PrintWriter(new OutputStreamWriter(System.out, StandardCharsets.UTF_8));
         PrintWriter err = new PrintWriter(new OutputStreamWriter(System.err, StandardCharsets.UTF_8));
         ExitCode code = run(out, err, args);

@@ -107,9 +107,11 @@ public sealed interface TrackerConfig {
          * @param url an http or https URL without user information
          * @param minStatus the lowest accepted status code
          * @param maxStatus the highest accepted status code
-         * @param tlsVerify whether the certificate must be valid and match the URL's host
+         * @param tlsVerify whether the certificate must be valid and match the site's name
+         * @param host the site's name for the Host header and for TLS, if it is not the URL's host
          */
-        public record Http(URI url, int minStatus, int maxStatus, boolean tlsVerify) implements Target {}
+        public record Http(URI url, int minStatus, int maxStatus, boolean tlsVerify, Optional<String> host)
+                implements Target {}
 
         /**
          * A TCP port that must accept a connection.

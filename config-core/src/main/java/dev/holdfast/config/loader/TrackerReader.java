@@ -53,6 +53,7 @@ final class TrackerReader {
             "a URL, http://HOST/PATH or https://HOST/PATH, without a user or password";
     private static final String ACCEPTED_ENDPOINT = "HOST:PORT with a port 1..65535; IPv6 as [ADDRESS]:PORT";
     private static final String ACCEPTED_DNS = "a name to look up: NAME, NAME@SERVER or NAME@SERVER:PORT";
+    private static final String ACCEPTED_HOST = "a host name such as shop.example.com, without a scheme or port";
     private static final int MAX_DNS_NAME = 253;
     private static final String ACCEPTED_STATUS = "a status 100..599, or a range such as 200..399";
 
@@ -133,8 +134,9 @@ final class TrackerReader {
         if (section.has("http")) {
             StatusRange statuses = section.read("expect-status", ACCEPTED_STATUS, TrackerReader::parseStatusRange);
             boolean tlsVerify = section.read("tls-verify", ValueType.BOOLEAN);
+            Optional<String> host = section.readOptional("host", ACCEPTED_HOST, TrackerReader::parseHost);
             if (url.isPresent()) {
-                return new CheckConfig.Http(url.get(), statuses.lowest(), statuses.highest(), tlsVerify);
+                return new CheckConfig.Http(url.get(), statuses.lowest(), statuses.highest(), tlsVerify, host);
             }
         }
         if (dns.isPresent()) {
@@ -144,10 +146,21 @@ final class TrackerReader {
         return new CheckConfig.Tcp(endpoint.orElseGet(() -> InetSocketAddress.createUnresolved("localhost", 0)));
     }
 
+    private static boolean isDomainName(String name) {
+        return name.length() <= MAX_DNS_NAME && name.matches("[\\w-]{1,63}(\\.[\\w-]{1,63})*");
+    }
+
+    private static String parseHost(String text) {
+        if (!isDomainName(text)) {
+            throw new IllegalArgumentException(ACCEPTED_HOST);
+        }
+        return text;
+    }
+
     private static CheckConfig.Dns parseDns(String text) {
         String[] parts = text.split("@", 2);
         String name = parts[0].replaceFirst("\\.$", "");
-        if (name.length() > MAX_DNS_NAME || !name.matches("[\\w-]{1,63}(\\.[\\w-]{1,63})*")) {
+        if (!isDomainName(name)) {
             throw new IllegalArgumentException(ACCEPTED_DNS);
         }
         String server = parts.length == 1 ? "127.0.0.1" : parts[1];

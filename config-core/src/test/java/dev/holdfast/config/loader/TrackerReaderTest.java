@@ -54,7 +54,11 @@ class TrackerReaderTest {
 
         assertThat(check.target())
                 .isEqualTo(new CheckConfig.Http(
-                        URI.create("https://localhost:6443/healthz"), 200, 399, /* tlsVerify= */ true));
+                        URI.create("https://localhost:6443/healthz"),
+                        200,
+                        399,
+                        /* tlsVerify= */ true,
+                        Optional.empty()));
         assertThat(check)
                 .returns("api", CheckConfig::name)
                 .returns(SECOND, CheckConfig::interval)
@@ -83,12 +87,17 @@ class TrackerReaderTest {
 
     @Test
     void readsAllKeysOfCheck() throws ConfigException {
-        CheckConfig check = (CheckConfig)
-                loadTracker("checks.c { http = \"http://[::1]:80/\", expect-status = 204..206, tls-verify = false,"
+        CheckConfig check = (CheckConfig) loadTracker(
+                "checks.c { http = \"http://[::1]:80/\", expect-status = 204..206, tls-verify = false, host = shop.example.com,"
                         + " interval = 2s, timeout = 500ms, rise = 3, fall = 4, weight = -20, reverse = true }");
 
         assertThat(check.target())
-                .isEqualTo(new CheckConfig.Http(URI.create("http://[::1]:80/"), 204, 206, /* tlsVerify= */ false));
+                .isEqualTo(new CheckConfig.Http(
+                        URI.create("http://[::1]:80/"),
+                        204,
+                        206,
+                        /* tlsVerify= */ false,
+                        Optional.of("shop.example.com")));
         assertThat(check)
                 .returns("c", CheckConfig::name)
                 .returns(Duration.ofSeconds(2), CheckConfig::interval)
@@ -140,6 +149,8 @@ class TrackerReaderTest {
             checks.c { http = "http://h/", expect-status = 300..200 }          | checks.c.expect-status | OUT_OF_RANGE
             checks.c { http = "http://h/", tls-verify = maybe }                | checks.c.tls-verify    | MALFORMED
             checks.c { tcp = "h:1", tls-verify = true }                        | checks.c.tls-verify    | UNKNOWN_KEY
+            checks.c { http = "http://h/", host = "https://shop" }             | checks.c.host          | MALFORMED
+            checks.c { tcp = "h:1", host = shop }                              | checks.c.host          | UNKNOWN_KEY
             checks.c { tcp = "h" }                                             | checks.c.tcp           | MALFORMED
             checks.c { tcp = "h:0" }                                           | checks.c.tcp           | OUT_OF_RANGE
             checks.c { tcp = "h:65536" }                                       | checks.c.tcp           | OUT_OF_RANGE

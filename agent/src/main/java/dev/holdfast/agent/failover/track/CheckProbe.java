@@ -24,6 +24,7 @@ import java.util.function.Consumer;
 import javax.net.ssl.HttpsURLConnection;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLSocketFactory;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509ExtendedTrustManager;
 
@@ -92,13 +93,19 @@ record CheckProbe(CheckConfig config) implements Probe.Configured {
         http.setInstanceFollowRedirects(false);
         http.setRequestProperty("User-Agent", "holdfast");
         http.setRequestProperty("Connection", "close");
+        // The JDK sends this header only with the system property that Main sets.
+        check.host().ifPresent(host -> http.setRequestProperty("Host", host));
         if (http instanceof HttpsURLConnection https) {
             SSLContext context = SSLContext.getInstance("TLS");
             context.init(
                     null,
                     check.tlsVerify() ? HostCertificates.trustManagers() : new TrustManager[] {new TrustAllManager()},
                     null);
-            https.setSSLSocketFactory(context.getSocketFactory());
+            SSLSocketFactory sockets = context.getSocketFactory();
+            https.setSSLSocketFactory(
+                    check.host().isPresent()
+                            ? new SiteSocketFactory(sockets, check.host().get())
+                            : sockets);
         }
         try {
             int status = http.getResponseCode();

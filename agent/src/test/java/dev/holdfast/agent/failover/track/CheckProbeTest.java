@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpServer;
 import com.sun.net.httpserver.HttpsConfigurator;
+import com.sun.net.httpserver.HttpsExchange;
 import com.sun.net.httpserver.HttpsServer;
 import dev.holdfast.config.TrackerConfig.CheckConfig;
 import dev.holdfast.vrrp.policy.EffectivePriority;
@@ -31,9 +32,13 @@ import java.time.Duration;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
+import javax.net.ssl.ExtendedSSLSession;
 import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.SNIHostName;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.X509TrustManager;
 import org.junit.jupiter.api.AfterEach;
@@ -261,6 +266,31 @@ class CheckProbeTest {
     }
 
     @Test
+    void namesTheSiteInTheHostHeaderAndInTls(@TempDir Path tempDir) throws Exception {
+        List<String> names = new CopyOnWriteArrayList<>();
+        HttpsServer server = HttpsServer.create(loopback(), 0);
+        server.setHttpsConfigurator(new HttpsConfigurator(selfSigned(tempDir)));
+        server.createContext("/", exchange -> {
+            var session = (ExtendedSSLSession) ((HttpsExchange) exchange).getSSLSession();
+            session.getRequestedServerNames().forEach(name -> names.add(((SNIHostName) name).getAsciiName()));
+            names.add(exchange.getRequestHeaders().getFirst("Host"));
+            exchange.sendResponseHeaders(200, NO_BODY);
+            exchange.close();
+        });
+        server.start();
+        try {
+            URI url = URI.create("https://127.0.0.1:" + server.getAddress().getPort() + "/");
+            track(
+                    new CheckConfig.Http(url, 200, 399, /* tlsVerify= */ false, Optional.of("shop.example.com")),
+                    LONG_TIMEOUT);
+            awaitState(RiseFall.State.UP);
+            assertThat(names).startsWith("shop.example.com", "shop.example.com");
+        } finally {
+            server.stop(0);
+        }
+    }
+
+    @Test
     void trustsAuthorityFromHostBundle(@TempDir Path tempDir) throws Exception {
         // Without a bundle, the JDK's authorities are trusted. Borrow one of them as the bundle's only entry.
         X509Certificate authority = trusted(List.of())[0];
@@ -330,7 +360,7 @@ class CheckProbeTest {
     }
 
     private static CheckConfig.Http http(String url, int lowest, int highest, boolean verify) {
-        return new CheckConfig.Http(URI.create(url), lowest, highest, verify);
+        return new CheckConfig.Http(URI.create(url), lowest, highest, verify, Optional.empty());
     }
 
     private String detail() {
