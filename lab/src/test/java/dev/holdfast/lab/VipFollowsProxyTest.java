@@ -97,6 +97,87 @@ class VipFollowsProxyTest {
     }
 
     @Test
+    void followsStandaloneProxyAndReportsOnlyAnUnintendedStop(Lab lab) {
+        start(lab);
+        Dockerd edge = cluster.engines().getLast();
+        AgentProcess agent = agents.getLast();
+        edge.host().write("compose.yml", """
+                version: "3.8"
+                services:
+                  traefik:
+                    image: %s
+                    command: [/bin/busybox, httpd, -f, -h, /]
+                    stop_signal: SIGKILL
+                    restart: always
+                    ports: ["80:80"]
+                """.formatted(Dockerd.IMAGE));
+        compose(edge, "up -d");
+        awaitPort(edge.host().address(), 80, SOON);
+        awaitPort(VIP, 80, WATCH);
+
+        reboot(edge, agent, lab);
+        awaitPort(edge.host().address(), 80, SOON);
+        awaitPort(VIP, 80, WATCH);
+
+        compose(edge, "up -d --force-recreate");
+        compose(edge, "stop");
+        Await.holdsFor(
+                "the VIP stays, without an error", WATCH, () -> edge.host().holds(VIP) && !isProxyReported());
+        assertThat(agent.log()).doesNotContain("proxy-stopped");
+        compose(edge, "down");
+
+        // Dokploy runs its proxy like this.
+        manager.docker("network", "create", "--driver=overlay", "--attachable", "proxy");
+        runProxy(edge, "traefik", "--restart=always", "--network=proxy");
+        reboot(edge, agent, lab);
+        awaitPort(edge.host().address(), 80, SOON);
+        awaitPort(VIP, 80, WATCH);
+        edge.docker("rm", "--force", "traefik");
+        assertThat(agent.log()).doesNotContain("proxy-stopped");
+
+        runProxy(edge, "caddy", "--restart=no");
+        edge.docker("exec", "-d", "caddy", "/bin/busybox", "touch", "/crash");
+        Await.until("the crash to be reported", SOON, this::isProxyReported);
+        edge.docker("start", "caddy");
+        Await.until("the error to end", SOON, () -> !isProxyReported());
+
+        agent.terminate();
+        edge.restart(lab);
+        agent.restart();
+        Await.until("the proxy that a power failure has stopped to be reported", SOON, this::isProxyReported);
+        edge.docker("rm", "caddy");
+        Await.until("the error to end", SOON, () -> !isProxyReported());
+    }
+
+    /** Runs a standalone web server that exits when the file /crash appears, and waits until it answers at the VIP. */
+    private void runProxy(Dockerd engine, String name, String... options) {
+        List<String> command = new ArrayList<>(List.of("run", "-d", "--name", name, "-p", "80:80"));
+        command.addAll(List.of(options));
+        String script = "trap exit TERM; httpd -h /; until rm /crash; do sleep 1; done; exit 1";
+        command.addAll(List.of(Dockerd.IMAGE, "/bin/busybox", "sh", "-c", script));
+        engine.docker(command.toArray(String[]::new));
+        awaitPort(VIP, 80, WATCH);
+    }
+
+    private static void compose(Dockerd engine, String arguments) {
+        Examples.shell(engine, "docker-compose -f compose.yml " + arguments);
+    }
+
+    private static void reboot(Dockerd engine, AgentProcess agent, Lab lab) {
+        agent.terminate();
+        engine.stop();
+        Await.until("the VIP to leave", SOON, () -> !engine.host().holds(VIP));
+        engine.relaunch(lab);
+        engine.awaitAnswer();
+        agent.restart();
+        agent.process().awaitLine("Peers: listening", SOON);
+    }
+
+    private boolean isProxyReported() {
+        return agents.getFirst().problems().contains("proxy-stopped");
+    }
+
+    @Test
     void sharesVipBetweenPerHostServices(Lab lab) {
         start(lab);
         Dockerd second = cluster.engines().getLast();

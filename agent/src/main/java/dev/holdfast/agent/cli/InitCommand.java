@@ -1,6 +1,7 @@
 package dev.holdfast.agent.cli;
 
 import dev.holdfast.agent.api.control.RunDir;
+import dev.holdfast.agent.cli.doctor.HostProxyCheck;
 import dev.holdfast.agent.cli.init.ConfigDraft;
 import dev.holdfast.agent.cli.init.InitConfigFile;
 import dev.holdfast.agent.cli.init.PolicyChoice;
@@ -319,6 +320,7 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                     .filter(warning -> !alreadyPrinted.contains(warning.text()))
                     .toList());
             adviseOnSwarm();
+            output.err().print(TextFormat.findings(HostProxyCheck.run(loaded.config())));
             String policySummary = HostCommands.adapt(
                     policy.describe(DefaultGateway.defaultRoute().map(DefaultGateway.DefaultRoute::gateway)));
             if (toStdout) {

@@ -35,10 +35,12 @@ public interface ServiceGateway {
     ApiReply<List<SwarmService>> listServices();
 
     /**
-     * Lists the local containers whose {@code holdfast.address} label asks for a service VIP, which is an additional
-     * VIP that follows the containers of one service.
+     * Lists the local containers that a VIP may follow: those with the label {@code holdfast.address}, and standalone
+     * ones that publish port 80 or 443.
+     *
+     * @param proxies the names of containers that are also listed if they have stopped, unless someone stopped them
      */
-    default ApiReply<List<Claimant>> listClaimants() {
+    default ApiReply<List<Claimant>> listClaimants(List<String> proxies) {
         return new ApiReply.Ok<>(List.of());
     }
 

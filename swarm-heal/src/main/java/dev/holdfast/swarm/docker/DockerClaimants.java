@@ -10,64 +10,125 @@ import com.github.dockerjava.api.model.ContainerPort;
 import dev.holdfast.swarm.core.cluster.AdvertiseAddress;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.Claimant;
+import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.docker.DockerJson.LabeledContainer;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
- * Reads the {@link Claimant}s: the local containers that claim a service VIP with a label. This works with or without a
- * Swarm.
+ * Reads the {@link Claimant}s: the local containers that a VIP may follow. This works with or without a Swarm.
  */
 final class DockerClaimants {
+    private static final String SIGTERM = "15";
     /** The numbers of SIGINT, SIGQUIT, SIGKILL and SIGTERM, which always count as a request to stop. */
-    private static final Set<String> STOP_SIGNALS = Set.of("2", "3", "9", "15");
+    private static final Set<String> STOP_SIGNALS = Set.of("2", "3", "9", SIGTERM);
     /** The numbers of signals that stop some programs, such as HAProxy and Apache, but only reload others. */
     private static final Map<String, String> AMBIGUOUS_SIGNALS =
             Map.of("HUP", "1", "USR1", "10", "USR2", "12", "WINCH", "28", "RTMIN+3", "37");
     /** A container that still runs this long after a signal is assumed to have ignored the signal. */
     private static final Duration MAX_STOP_DURATION = Duration.ofMinutes(5);
 
-    private static final String SIGNAL_EVENTS_FILTER = DockerApi.filter(
-            Map.of("label", List.of(Claimant.LABEL), "type", List.of("container"), "event", List.of("kill", "start")));
+    private static final String SIGNAL_EVENTS_FILTER =
+            DockerApi.filter(Map.of("type", List.of("container"), "event", List.of("kill", "stop", "start")));
+
+    private static final String WEB_PORTS_FILTER = DockerApi.filter(
+            Map.of("publish", Claimant.WEB_PORTS.stream().map(String::valueOf).toList()));
+
+    private static final Set<String> ENDED_STATES = Set.of("exited", "removing", "dead");
+    private static final String TASK_ID_LABEL = "com.docker.swarm.task.id";
 
     /** Limits the bindings of one container, because a port range can publish thousands. */
     private static final int MAX_BINDINGS = 256;
 
     private DockerClaimants() {}
 
-    static ApiReply<List<Claimant>> read(DockerApi api) {
-        String path = "/containers/json" + DockerApi.filter("label", Claimant.LABEL);
-        return api.list(path, LabeledContainer.class, container -> container).map(containers -> {
-            Map<String, String> signals = containers.isEmpty() ? Map.of() : readLastSignals(api);
-            return containers.stream()
-                    .map(container -> toClaimant(api, container, signals))
-                    .toList();
+    /** See {@link dev.holdfast.swarm.api.ServiceGateway#listClaimants}. */
+    static ApiReply<List<Claimant>> read(DockerApi api, List<String> proxies) {
+        // Docker does the filtering, because other containers may publish so many ports that the list is unreadable.
+        Map<String, LabeledContainer> byName = new LinkedHashMap<>();
+        return collect(api, DockerApi.filter("label", Claimant.LABEL), _ -> true, byName)
+                .flatMap(_ -> collect(api, WEB_PORTS_FILTER, DockerClaimants::isStandaloneProxy, byName))
+                .flatMap(_ -> collectStopped(api, proxies, byName))
+                .map(_ -> toClaimants(api, byName.values()));
+    }
+
+    /** Adds the containers that match both Docker's filter and the predicate to the map. */
+    private static ApiReply<Integer> collect(
+            DockerApi api, String filter, Predicate<LabeledContainer> isWanted, Map<String, LabeledContainer> byName) {
+        return api.forEach("/containers/json" + filter, LabeledContainer.class, container -> {
+            if (isWanted.test(container)) {
+                byName.put(name(container), container);
+            }
         });
     }
 
-    /**
-     * Returns, by container ID, the last signal sent to each container since its start. Only Docker's events show
-     * that a container is being stopped.
-     */
-    private static Map<String, String> readLastSignals(DockerApi api) {
+    private static boolean isStandaloneProxy(LabeledContainer container) {
+        return !orEmpty(container.getLabels()).containsKey(TASK_ID_LABEL)
+                && bindings(container).stream().anyMatch(Claimant.Binding::isWebPort);
+    }
+
+    /** Adds the proxies that have stopped. Only their names identify them, because Docker lists no ports for them. */
+    private static ApiReply<Integer> collectStopped(
+            DockerApi api, List<String> proxies, Map<String, LabeledContainer> byName) {
+        List<String> missing =
+                proxies.stream().filter(name -> !byName.containsKey(name)).toList();
+        if (missing.isEmpty()) {
+            return new ApiReply.Ok<>(0);
+        }
+        // Docker's filter also matches a part of a name. A container that has never run is a proxy's replacement.
+        Predicate<LabeledContainer> isProxy =
+                container -> missing.contains(name(container)) && !"created".equals(container.getState());
+        return collect(api, DockerApi.filter(Map.of("name", missing)) + "&all=true", isProxy, byName);
+    }
+
+    private static List<Claimant> toClaimants(DockerApi api, Collection<LabeledContainer> containers) {
+        if (containers.isEmpty()) {
+            return List.of();
+        }
         Map<String, String> signals = new HashMap<>();
-        var _ = api.readPastEvents(SIGNAL_EVENTS_FILTER, MAX_STOP_DURATION, event -> {
+        boolean signalsKnown = readLastSignals(api, signals);
+        List<Claimant> claimants = new ArrayList<>();
+        for (LabeledContainer container : containers) {
+            String id = text(container.getId());
+            boolean toldToStop = signals.containsKey(id) && isStopSignal(api, id, signals.get(id));
+            boolean hasEnded = ENDED_STATES.contains(text(container.getState()));
+            // Without Docker's events, a crash cannot be told from "docker stop".
+            if (!hasEnded || (signalsKnown && !toldToStop)) {
+                claimants.add(toClaimant(api, container, toldToStop));
+            }
+        }
+        return List.copyOf(claimants);
+    }
+
+    /**
+     * Collects, by container ID, the last signal sent to each container since its start, and returns whether Docker
+     * has answered. Only Docker's events show that a container is being stopped.
+     */
+    private static boolean readLastSignals(DockerApi api, Map<String, String> signals) {
+        ApiReply<String> reply = api.readPastEvents(SIGNAL_EVENTS_FILTER, MAX_STOP_DURATION, event -> {
             String containerId = event.at("/Actor/ID").asText();
-            if (text(event, "Action").equals("kill")) {
-                signals.put(containerId, event.at("/Actor/Attributes/signal").asText());
-            } else {
+            switch (text(event, "Action")) {
+                case "kill" ->
+                    signals.put(
+                            containerId, event.at("/Actor/Attributes/signal").asText());
+                // "docker stop" sends no signal to a container that is waiting for its restart.
+                case "stop" -> signals.put(containerId, SIGTERM);
                 // The container has started again, so earlier signals no longer apply.
-                signals.remove(containerId);
+                default -> signals.remove(containerId);
             }
         });
-        return signals;
+        return reply instanceof ApiReply.Ok<String>;
     }
 
     /** Returns whether the signal number is a common stop signal, or the container's own {@code STOPSIGNAL}. */
@@ -83,33 +144,41 @@ final class DockerClaimants {
         return signal.equals(AMBIGUOUS_SIGNALS.getOrDefault(configured, configured));
     }
 
-    private static Claimant toClaimant(DockerApi api, LabeledContainer container, Map<String, String> signals) {
+    private static Claimant toClaimant(DockerApi api, LabeledContainer container, boolean toldToStop) {
         Map<String, String> labels = orEmpty(container.getLabels());
         // Strip the registry, the namespace, and the tag or digest.
         String image = text(container.getImage()).replaceFirst("^.*/", "").replaceFirst("[:@].*", "");
-        String label = text(labels.get(Claimant.LABEL));
+        Optional<String> label = Optional.ofNullable(labels.get(Claimant.LABEL)).map(DockerJson::text);
         List<Claimant.Binding> bindings = bindings(container);
         String composeServiceOrImage = labels.getOrDefault("com.docker.compose.service", image);
         String service = text(labels.getOrDefault("com.docker.swarm.service.name", composeServiceOrImage));
         return new Claimant(
+                name(container),
                 service,
-                DockerJson.nonEmpty(text(labels.get("com.docker.swarm.task.id"))),
+                DockerJson.nonEmpty(text(labels.get(TASK_ID_LABEL))),
                 label,
-                isLabelFromImage(api, container, label),
-                readState(api, container, signals),
+                label.isPresent() && isLabelFromImage(api, container, label.get()),
+                SwarmService.isEssential(labels),
+                readState(container, toldToStop),
                 !bindings.isEmpty() || isReachableOnlyByBindings(api, container),
                 bindings);
     }
 
-    private static Claimant.State readState(DockerApi api, LabeledContainer container, Map<String, String> signals) {
+    /** Returns the container's own name. Docker also lists its aliases in legacy links, as {@code /OTHER/ALIAS}. */
+    private static String name(LabeledContainer container) {
+        return Stream.ofNullable(container.getNames())
+                .flatMap(Stream::of)
+                .map(name -> text(name).replaceFirst("^/", ""))
+                .filter(name -> !name.contains("/"))
+                .findFirst()
+                .orElse(text(container.getId()));
+    }
+
+    private static Claimant.State readState(LabeledContainer container, boolean toldToStop) {
         if (!"running".equals(container.getState())) {
             return Claimant.State.DOWN;
         }
-        String id = text(container.getId());
-        if (signals.containsKey(id) && isStopSignal(api, id, signals.get(id))) {
-            return Claimant.State.STOPPING;
-        }
-        return readHealth(text(container.getStatus()));
+        return toldToStop ? Claimant.State.STOPPING : readHealth(text(container.getStatus()));
     }
 
     /**
@@ -157,6 +226,10 @@ final class DockerClaimants {
     }
 
     private static List<Claimant.Binding> bindings(LabeledContainer container) {
+        // After a power failure, Docker still lists the ports of the containers that it has found stopped.
+        if (ENDED_STATES.contains(text(container.getState()))) {
+            return List.of();
+        }
         List<Claimant.Binding> bindings = new ArrayList<>();
         for (ContainerPort port : orEmpty(container.getPorts())) {
             Optional<InetAddress> host = AdvertiseAddress.parseLiteral(text(port.getIp()));

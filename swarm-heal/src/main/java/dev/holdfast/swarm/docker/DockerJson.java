@@ -81,7 +81,7 @@ final class DockerJson {
             entry(ContainerSpec.class, Set.of("Image", "Labels", "Mounts")),
             entry(
                     LabeledContainer.class,
-                    Set.of("Id", "State", "Status", "Labels", "Image", "ImageID", "Ports", "NetworkSettings")),
+                    Set.of("Id", "Names", "State", "Status", "Labels", "Image", "ImageID", "Ports", "NetworkSettings")),
             entry(SwarmSpec.class, Set.of()),
             entry(SwarmNodeEngineDescription.class, Set.of("Labels")),
             entry(
@@ -128,7 +128,7 @@ final class DockerJson {
     }
 
     /**
-     * A container that claims a service VIP. The subclass exists so that more {@link #FIELDS} can be bound for these
+     * A container that a VIP may follow. The subclass exists so that more {@link #FIELDS} can be bound for these
      * containers alone, notably the ports, of which there can be thousands.
      */
     static final class LabeledContainer extends Container {

@@ -70,8 +70,8 @@ public final class DockerServiceGateway implements ServiceGateway {
     }
 
     @Override
-    public ApiReply<List<Claimant>> listClaimants() {
-        return DockerClaimants.read(api);
+    public ApiReply<List<Claimant>> listClaimants(List<String> proxies) {
+        return DockerClaimants.read(api, proxies);
     }
 
     @Override

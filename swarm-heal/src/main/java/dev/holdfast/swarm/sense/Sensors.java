@@ -128,7 +128,7 @@ public final class Sensors {
                 environment.services().listUpToDateTasks(nodeId);
             case Query.FindSharedVolumes _ -> findSharedVolumes(world);
             // Service VIPs.
-            case Query.ListClaimants _ -> environment.services().listClaimants();
+            case Query.ListClaimants _ -> environment.services().listClaimants(world.standaloneProxies());
 
             // Published ports and overlay networks.
             case Query.ProbePublishedPorts probe -> ports.probeForVipRanking(probe);

@@ -141,6 +141,7 @@ public final class Doctor {
         DockerSocketCheck docker = new DockerSocketCheck(config, results, progress);
         docker.run(isAgentRunning, effectivePolicy(cluster));
         new NetworkChecks(config, fix, host, results, progress).run();
+        results.addCheck(HostProxyCheck.run(config));
         List<String> untestedTraffic;
         if (cluster.isPresent()) {
             untestedTraffic = checkFirewalls(agent);

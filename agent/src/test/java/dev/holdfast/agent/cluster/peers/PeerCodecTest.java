@@ -282,6 +282,7 @@ class PeerCodecTest {
         return new AddressReport(
                 Collections.nCopies(1000, router),
                 Collections.nCopies(1000, claim),
+                new AddressReport.WebPorts(List.of(80, 443), ports),
                 Optional.of(new AddressReport.ClientPaths(ports, ports, Optional.of(60_000))),
                 Collections.nCopies(1000, new AddressReport.UpdatingPort(name, 60_000)),
                 Collections.nCopies(AddressReport.MAX_PORT_PROBES, probe),

@@ -145,6 +145,7 @@ final class SampleMessages {
         return new AddressReport(
                 List.of(router),
                 List.of(claim),
+                new AddressReport.WebPorts(List.of(80), List.of(443)),
                 Optional.of(new AddressReport.ClientPaths(ports, ports, Optional.of(4789))),
                 List.of(new AddressReport.UpdatingPort("cube02", 80)),
                 List.of(probe),

@@ -336,9 +336,11 @@ public final class ScriptedCluster {
         public void setDnsContainer(Claimant.State health) {
             node.claimants = List.of(new Claimant(
                     "dnsmasq",
+                    "dnsmasq",
                     Optional.empty(),
-                    DNS,
-                    false,
+                    Optional.of(DNS),
+                    /* inherited= */ false,
+                    /* essential= */ true,
                     health,
                     false,
                     List.of(new Claimant.Binding(InetAddress.ofLiteral("0.0.0.0"), 53, false))));

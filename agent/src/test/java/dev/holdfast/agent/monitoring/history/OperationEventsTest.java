@@ -106,7 +106,8 @@ class OperationEventsTest {
                         empty.nodeRoles(),
                         empty.loadBalancerGossip(),
                         empty.lostManagers(),
-                        empty.partition()));
+                        empty.partition(),
+                        empty.proxies()));
     }
 
     private static TaskMap.Service pinnedService(String name) {

@@ -35,7 +35,7 @@ final class AddressClaims {
      */
     private static final Duration RESPONSE_TIMEOUT = Duration.ofMillis(1500);
 
-    /** The local containers with the label; the last known ones while Docker does not respond. */
+    /** The local containers that a VIP may follow; the last known ones while Docker does not respond. */
     private final List<Claimant> containers;
 
     private final boolean dockerResponds;
@@ -135,7 +135,7 @@ final class AddressClaims {
         }
         // A label that a container inherits from its image is not a claim.
         return containers.stream()
-                .filter(container -> Claimant.parseAddresses(container.label()).contains(router.address()))
+                .filter(container -> container.addresses().contains(router.address()))
                 .filter(container -> !container.inherited() && container.state() != Claimant.State.DOWN)
                 .filter(container -> container.isReachableAt(InetAddress.ofLiteral(router.address())));
     }

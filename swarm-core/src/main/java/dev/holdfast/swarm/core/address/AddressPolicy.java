@@ -70,6 +70,7 @@ public final class AddressPolicy {
 
     private final World world;
     private final AddressClaims claims;
+    private final StandaloneProxies proxies;
     private final PortRanking ports;
     private final Map<String, AddressReport> peers;
 
@@ -77,6 +78,7 @@ public final class AddressPolicy {
         this.world = world;
         this.peers = Measurements.peerReports(world);
         this.claims = new AddressClaims(world);
+        this.proxies = new StandaloneProxies(world, claims.containers());
         this.ports = new PortRanking(world, probedPeers(world));
     }
 
@@ -149,7 +151,14 @@ public final class AddressPolicy {
                         .toList();
                 peers.put(
                         peer.name(),
-                        new AddressReport(routers, List.of(), Optional.empty(), List.of(), List.of(), Map.of()));
+                        new AddressReport(
+                                routers,
+                                List.of(),
+                                AddressReport.WebPorts.NONE,
+                                Optional.empty(),
+                                List.of(),
+                                List.of(),
+                                Map.of()));
             }
         }
         return peers;
@@ -168,10 +177,13 @@ public final class AddressPolicy {
                 previous.agentName(),
                 previous.routers(),
                 claims.containers(),
+                ports.proxyPorts(),
+                proxies.expectedToRun(),
                 Map.copyOf(assessments),
                 new AddressReport(
                         previous.routers(),
                         localClaims,
+                        proxies.webPorts(),
                         ports.paths(),
                         ServicePorts.updating(world),
                         ports.localProbeResults(),

@@ -43,11 +43,11 @@ final class ClaimPolling {
     /** Returns the queries that keep the claims current, and the messages that warn peers of stopping tasks. */
     static List<PollRequest> pollRequests(World world) {
         // Containers cannot claim a CONFIGURED VIP, which comes only from the configuration file.
-        boolean nothingClaimable =
-                world.addressTracking().routers().stream().allMatch(router -> router.kind() == Kind.CONFIGURED);
+        boolean followsNoContainer = world.standaloneProxies().isEmpty()
+                && world.addressTracking().routers().stream().allMatch(router -> router.kind() == Kind.CONFIGURED);
         List<PollRequest> requests = new ArrayList<>();
         requests.add(new PollRequest(
-                new Query.ListClaimants(), nothingClaimable ? IDLE_POLL_INTERVAL : containerPollInterval(world)));
+                new Query.ListClaimants(), followsNoContainer ? IDLE_POLL_INTERVAL : containerPollInterval(world)));
         var lastListing = world.queryResults().get(new Query.ListServices());
         if (mayBeStoppingTasks(world) && lastListing.isPresent()) {
             // Listing a large Swarm is slow, so the interval grows with the duration of the last request.

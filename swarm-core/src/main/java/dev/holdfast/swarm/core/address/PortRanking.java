@@ -9,6 +9,7 @@ import dev.holdfast.swarm.core.peer.AddressReport.ElectionRole;
 import dev.holdfast.swarm.core.peer.AddressReport.PortProbeResult;
 import dev.holdfast.swarm.core.peer.AddressReport.Router;
 import dev.holdfast.swarm.core.peer.AddressReport.UpdatingPort;
+import dev.holdfast.swarm.core.time.Timed;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.AddressTracking;
 import dev.holdfast.swarm.core.world.AddressTracking.PortComparison;
@@ -73,6 +74,7 @@ final class PortRanking {
     private final Map<Endpoint, PortOutcome> outcomes;
 
     private final Optional<ClientPaths> paths;
+    private final Optional<Timed<List<Integer>>> proxyPorts;
     private final List<UpdatingPort> updatingPorts;
     private final String localName;
 
@@ -83,6 +85,7 @@ final class PortRanking {
         this.outcomes = Measurements.merge(Stream.concat(
                 localResults.stream(), peers.values().stream().flatMap(peer -> peer.portProbes().stream())));
         this.paths = ServicePorts.paths(world);
+        this.proxyPorts = StandaloneProxies.comparedPorts(world);
         this.updatingPorts = world.workload().isPresent()
                 ? ServicePorts.updating(world)
                 : peers.values().stream()
@@ -142,9 +145,13 @@ final class PortRanking {
         return paths;
     }
 
+    Optional<Timed<List<Integer>>> proxyPorts() {
+        return proxyPorts;
+    }
+
     /** Returns the ports that count for a VIP that no container claims, if they are known. */
     Optional<List<Integer>> clusterPorts() {
-        return paths.map(ClientPaths::ports);
+        return proxyPorts.map(Timed::value).or(() -> paths.map(ClientPaths::ports));
     }
 
     List<PortProbeResult> localProbeResults() {
@@ -277,15 +284,17 @@ final class PortRanking {
     }
 
     /**
-     * Returns whether the port belongs to a container that claims a different VIP. For example, the web interface of a
-     * DNS server with its own VIP must not be mistaken for the cluster's reverse proxy.
+     * Returns whether the port belongs to a container that claims a different VIP, or that no VIP follows. For example,
+     * the web interface of a DNS server with its own VIP must not be mistaken for the cluster's reverse proxy.
      */
     private boolean servesOtherAddress(String host, int port, Router router) {
         List<String> addresses = reportOf(host).claims().stream()
                 .filter(claim -> claim.ports().contains(port))
                 .map(AddressReport.Claim::address)
                 .toList();
-        return !addresses.isEmpty() && !addresses.contains(router.address());
+        return addresses.isEmpty()
+                ? reportOf(host).webPorts().ignored().contains(port)
+                : !addresses.contains(router.address());
     }
 
     /** Returns why the ports count as failed on this host, to be followed by their numbers. */

@@ -27,8 +27,6 @@ import java.util.stream.Stream;
  * which of them a service update is about to interrupt.
  */
 final class ServicePorts {
-    private static final Set<Integer> WEB_PORTS = Set.of(80, 443);
-
     private ServicePorts() {}
 
     /**
@@ -77,7 +75,7 @@ final class ServicePorts {
      * that should answer on every node.
      */
     private static List<Integer> chooseComparedPorts(World world) {
-        List<Integer> webPorts = tcpPorts(world, (_, port) -> WEB_PORTS.contains(port.port()));
+        List<Integer> webPorts = tcpPorts(world, (_, port) -> Claimant.WEB_PORTS.contains(port.port()));
         return webPorts.isEmpty()
                 ? tcpPorts(
                         world, (service, port) -> port.ingress() || service.mode() instanceof SwarmService.Mode.Global)

@@ -3,30 +3,38 @@ package dev.holdfast.swarm.core.cluster;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * A local container that claims VIPs with the label {@value #LABEL}. Holdfast moves each claimed VIP to a host where
- * such a container can serve it.
+ * A local container that a VIP may follow. It either claims VIPs with the label {@value #LABEL}, or is a standalone
+ * container that publishes one of the {@link #WEB_PORTS}, or did so before it stopped.
  *
+ * @param name the container's name
  * @param service the name of the container's Swarm service, or else of its Compose service or its image
  * @param taskId the Swarm task ID; empty for a standalone container
  * @param label the label's raw value, a comma-separated list of VIPs
  * @param inherited whether the label comes from the image, whose author must not be able to claim a VIP
+ * @param essential false if the container has opted out with the label {@value SwarmService#ESSENTIAL_LABEL}
  * @param isolated whether clients can reach the container only through its bindings; false on the host network
  *     and the ingress network
  * @param bindings the published ports, in ascending order
  */
 public record Claimant(
+        String name,
         String service,
         Optional<String> taskId,
-        String label,
+        Optional<String> label,
         boolean inherited,
+        boolean essential,
         State state,
         boolean isolated,
         List<Binding> bindings) {
     /** The container label that lists the claimed addresses. */
     public static final String LABEL = "holdfast.address";
+
+    /** The ports of a web server or a reverse proxy, which a VIP follows in preference to all others. */
+    public static final Set<Integer> WEB_PORTS = Set.of(80, 443);
 
     /** How well a container can serve a VIP, from best to worst. */
     public enum State {
@@ -39,7 +47,7 @@ public record Claimant(
         STOPPING,
         /** The container's main port is published on an address other than the claimed VIP. */
         MISBOUND,
-        /** The container is paused, is waiting for a restart, or does not exist. */
+        /** The container is paused, is waiting for a restart, has exited, or does not exist. */
         DOWN;
 
         public boolean isBetterThan(State other) {
@@ -54,6 +62,11 @@ public record Claimant(
 
     /** A port that is published on a single address of the host, or on the wildcard address of one IP version. */
     public record Binding(InetAddress host, int port, boolean tcp) {
+        /** Returns whether this is a TCP binding of one of the {@link #WEB_PORTS}. */
+        public boolean isWebPort() {
+            return tcp && WEB_PORTS.contains(port);
+        }
+
         boolean covers(InetAddress address) {
             return host.equals(address)
                     || (host.isAnyLocalAddress() && host.getAddress().length == address.getAddress().length);
@@ -102,6 +115,19 @@ public record Claimant(
                 .filter(binding -> binding.covers(address))
                 .map(Binding::port)
                 .toList();
+    }
+
+    /** Returns the {@link #WEB_PORTS} that are published at the address. */
+    public List<Integer> webPortsAt(InetAddress address) {
+        return bindings.stream()
+                .filter(binding -> binding.isWebPort() && binding.covers(address))
+                .map(Binding::port)
+                .toList();
+    }
+
+    /** Returns the addresses in the container's label. */
+    public List<String> addresses() {
+        return label.map(Claimant::parseAddresses).orElse(List.of());
     }
 
     /**

@@ -148,6 +148,11 @@ public record SwarmService(
      * The default is true.
      */
     public boolean isEssential() {
+        return isEssential(labels);
+    }
+
+    /** Returns whether the labels of a service or a standalone container mark it as essential, as is the default. */
+    public static boolean isEssential(Map<String, String> labels) {
         return !List.of("false", "no", "off", "0")
                 .contains(labels.getOrDefault(ESSENTIAL_LABEL, "").toLowerCase(Locale.ROOT));
     }

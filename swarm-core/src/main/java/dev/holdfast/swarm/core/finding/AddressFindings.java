@@ -1,6 +1,7 @@
 package dev.holdfast.swarm.core.finding;
 
 import dev.holdfast.swarm.core.address.ServiceAddress;
+import dev.holdfast.swarm.core.address.StandaloneProxies;
 import dev.holdfast.swarm.core.cluster.AdvertiseAddress;
 import dev.holdfast.swarm.core.cluster.Claimant;
 import dev.holdfast.swarm.core.cluster.Claimant.State;
@@ -23,9 +24,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Produces the {@link Finding}s about service VIPs: VIPs that no container serves, published ports that do not respond,
- * and mistakes in the {@code holdfast.address} label with which a container claims a VIP. Only VIPs that the operator
- * has allowed ({@code holdfast address allow}) can be claimed.
+ * Produces the {@link Finding}s about VIPs that follow containers: VIPs that no container serves, published ports that
+ * do not respond, and mistakes in the {@code holdfast.address} label with which a container claims a VIP. Only VIPs
+ * that the operator has allowed ({@code holdfast address allow}) can be claimed.
  */
 public final class AddressFindings {
     /** How long a port must be unreachable before it is reported. Every replacement of a task causes a short gap. */
@@ -45,7 +46,10 @@ public final class AddressFindings {
                 .flatMap(_ -> local.containers().stream())
                 .flatMap(container -> checkContainer(container, allowed));
         Stream<Finding> serviceFindings = services(world).flatMap(service -> checkService(service, allowed));
-        return Stream.of(addressFindings, routerFindings, containerFindings, serviceFindings)
+        Stream<Finding> proxyFindings = StandaloneProxies.findFailed(world).stream()
+                .filter(_ -> !hasAgentJustStarted(world))
+                .map(container -> Finding.of(FindingCode.PROXY_STOPPED, container));
+        return Stream.of(addressFindings, proxyFindings, routerFindings, containerFindings, serviceFindings)
                 .flatMap(Function.identity())
                 .map(finding -> local.agentName().map(finding::asLocal).orElse(finding))
                 .distinct()
@@ -64,20 +68,23 @@ public final class AddressFindings {
         Stream.Builder<Finding> findings = Stream.builder();
         checkSamePorts(address, world).ifPresent(findings::add);
         State bestState = AddressReport.bestState(ServiceAddress.claimsOn(world, address));
-        // A newly started agent has not yet received the claims of the other hosts.
-        boolean agentJustStarted = world.transientState()
-                .startedAt()
-                .isYoungerThan(
-                        world.peers().hasHeardAll() ? KnownPeers.PRESENCE_TIMEOUT : KnownPeers.FIRST_CONTACT_TIMEOUT,
-                        world.now());
         // The states below UNHEALTHY: stopping, published on another address, or down.
         boolean noContainerCanServe = State.UNHEALTHY.isBetterThan(bestState);
         if (bestState == State.UNHEALTHY) {
             findings.add(Finding.of(FindingCode.HEALTH_CHECK_FAILS, address).with("service", status.service()));
-        } else if (noContainerCanServe && !agentJustStarted) {
+        } else if (noContainerCanServe && !hasAgentJustStarted(world)) {
             findings.add(Finding.of(FindingCode.VIP_NOT_SERVED, address));
         }
         return findings.build();
+    }
+
+    /** Returns whether the agent is so new that it may not have received the reports of the other hosts yet. */
+    private static boolean hasAgentJustStarted(World world) {
+        return world.transientState()
+                .startedAt()
+                .isYoungerThan(
+                        world.peers().hasHeardAll() ? KnownPeers.PRESENCE_TIMEOUT : KnownPeers.FIRST_CONTACT_TIMEOUT,
+                        world.now());
     }
 
     /**
@@ -138,8 +145,7 @@ public final class AddressFindings {
 
     private static Stream<Finding> checkContainer(Claimant container, Set<String> allowed) {
         String name = container.service();
-        Stream<String> claimedAddresses =
-                Claimant.parseAddresses(container.label()).stream().filter(allowed::contains);
+        Stream<String> claimedAddresses = container.addresses().stream().filter(allowed::contains);
         if (container.inherited()) {
             return claimedAddresses.map(address -> Finding.of(FindingCode.VIP_LABEL_MISPLACED, name)
                     .with("inherited", true)
@@ -147,7 +153,7 @@ public final class AddressFindings {
                     .failingOn(List.of(address)));
         }
         return Stream.concat(
-                checkLabel(name, container.label(), allowed),
+                checkLabel(name, container.addresses(), allowed),
                 claimedAddresses.flatMap(address -> checkBindings(container, address).stream()));
     }
 
@@ -166,8 +172,8 @@ public final class AddressFindings {
                 .with("standalone", container.taskId().isEmpty()));
     }
 
-    private static Stream<Finding> checkLabel(String service, String label, Set<String> allowed) {
-        return Claimant.parseAddresses(label).stream()
+    private static Stream<Finding> checkLabel(String service, List<String> addresses, Set<String> allowed) {
+        return addresses.stream()
                 .filter(address -> !allowed.contains(address))
                 .map(address -> Finding.of(FindingCode.VIP_NOT_ALLOWED, service)
                         .with("vip", address)
@@ -191,7 +197,8 @@ public final class AddressFindings {
                 .filter(SwarmService.PublishedPort::ingress)
                 .limit(AddressReport.MAX_PORTS)
                 .toList();
-        Stream<Finding> labelFindings = checkLabel(name, service.addressLabel().get(), allowed);
+        Stream<Finding> labelFindings =
+                checkLabel(name, Claimant.parseAddresses(service.addressLabel().get()), allowed);
         if (ingressPorts.isEmpty()) {
             return labelFindings;
         }

@@ -852,6 +852,17 @@ public enum FindingCode implements LabeledEnum {
             resolved: {subject} is available again on {owner}
             """),
 
+    /** The standalone container on port 80 or 443 has stopped unexpectedly, and no host runs another one. */
+    PROXY_STOPPED(
+            error().is(EXPECTED_IN_RECOVERY, EXPECTED_IN_MAINTENANCE, EXPECTED_IN_ISOLATION)
+                    .evidence(Evidence.DOCKER),
+            """
+            title: The proxy container {subject} has stopped on {host}
+            detail: It published port 80 or 443, and no other container or service does, so clients cannot reach your sites at the VIP.
+            step: sudo docker logs --tail 50 {subject}   # on {host}, to see why it stopped
+            step: sudo docker start {subject}   # on {host}; if you no longer need the container, remove it instead
+            """),
+
     /** Every container of a service VIP fails its health check, and one of them keeps the VIP as a last resort. */
     HEALTH_CHECK_FAILS(error(), """
             title if service: The health check of {service} is failing on every host
@@ -1092,6 +1103,15 @@ public enum FindingCode implements LabeledEnum {
     PASSWORD_READABLE(error().scope(Scope.DOCTOR), """
             title: {subject} contains a password, but is readable by all users
             step: chmod o= {subject}
+            """),
+
+    /** A program outside Docker listens on port 80 or 443, and no health check ties the VIP to it. */
+    PROXY_NOT_TRACKED(note().scope(Scope.DOCTOR), """
+            title: The VIP does not follow {subject}, which listens on port {port} of this host
+            detail: Holdfast only follows the ports that Docker publishes, so the VIP can stay on a host where {subject} is not running.
+            step: If clients reach {subject} at the VIP, add these lines to the configuration file on every host, and run sudo holdfast reload:
+            step: holdfast.vrrp.checks.proxy { tcp = "127.0.0.1:{port}", fall = 3, weight = -50 }
+            step: holdfast.vrrp.instances.{instance} { track.checks = [proxy], preempt = true }
             """),
 
     /** The interface of a VRRP instance does not exist, or is a port of a bridge or bond. */

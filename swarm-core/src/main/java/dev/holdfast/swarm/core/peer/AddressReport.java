@@ -17,6 +17,7 @@ import java.util.stream.Stream;
  *
  * @param routers the VIPs that the host knows
  * @param claims the VIPs that the host's containers claim by label
+ * @param webPorts the web ports that the host's standalone containers publish
  * @param paths the ports that the agents probe, according to the latest list that this host has obtained
  * @param updatingPorts the ports that an update is taking out of service; known only with a Swarm leader
  * @param portProbes the results of this host's probes of ports
@@ -25,13 +26,14 @@ import java.util.stream.Stream;
 public record AddressReport(
         List<Router> routers,
         List<Claim> claims,
+        WebPorts webPorts,
         Optional<ClientPaths> paths,
         List<UpdatingPort> updatingPorts,
         List<PortProbeResult> portProbes,
         Map<String, OverlayOutcome> overlayProbes) {
     /** The report of an agent that does not monitor Docker. */
     public static final AddressReport EMPTY =
-            new AddressReport(List.of(), List.of(), Optional.empty(), List.of(), List.of(), Map.of());
+            new AddressReport(List.of(), List.of(), WebPorts.NONE, Optional.empty(), List.of(), List.of(), Map.of());
     /** The maximum number of routers, and of claims. */
     public static final int MAX_ADDRESSES = 64;
     /** The maximum number of ports that are considered for one VIP. */
@@ -147,6 +149,22 @@ public record AddressReport(
         }
     }
 
+    /**
+     * The {@link Claimant#WEB_PORTS} that standalone containers publish on a host, without claiming a VIP.
+     *
+     * @param followed the ports of the containers that the VIPs follow
+     * @param ignored the ports that answer probes, but whose container has opted out or cannot be reached at a VIP
+     */
+    public record WebPorts(List<Integer> followed, List<Integer> ignored) {
+        public static final WebPorts NONE = new WebPorts(List.of(), List.of());
+
+        public WebPorts {
+            // Another host must not be able to make the agents probe arbitrary ports.
+            followed = limitPorts(followed.stream().filter(Claimant.WEB_PORTS::contains));
+            ignored = limitPorts(ignored.stream());
+        }
+    }
+
     /** A host-mode port on an agent's host, whose task a rolling update is replacing. */
     public record UpdatingPort(String agent, int port) {}
 
@@ -154,7 +172,7 @@ public record AddressReport(
      * The ports through which traffic reaches the Swarm's services, and which the agents therefore probe. Only a
      * manager with a leader can list them, so the agents pass them on to each other.
      *
-     * @param ports the published TCP ports whose reachability decides which host should own a VIP
+     * @param ports the services' TCP ports whose reachability decides which host should own a VIP
      * @param meshPorts those of {@code ports} that use the ingress routing mesh, plus the lowest ingress port as a
      *     sample of all other ingress ports
      * @param overlayPort the UDP port of the overlay networks; empty if no service uses one

@@ -2,6 +2,7 @@ package dev.holdfast.swarm.core.world;
 
 import dev.holdfast.swarm.core.cluster.Claimant;
 import dev.holdfast.swarm.core.peer.AddressReport;
+import dev.holdfast.swarm.core.time.Timed;
 import dev.holdfast.swarm.core.time.Timestamp;
 import java.util.List;
 import java.util.Map;
@@ -14,7 +15,10 @@ import java.util.Optional;
  *
  * @param agentName this agent's name; empty until the agent has registered its routers
  * @param routers this host's VRRP routers
- * @param containers the local containers that claim a service VIP, as Docker last listed them
+ * @param containers the local containers that a VIP may follow, as Docker last listed them
+ * @param proxyPorts the ports of the standalone proxies on all hosts, and when they were last published; empty unless
+ *     the VIPs follow such a proxy
+ * @param proxies the names of this host's standalone proxies that should be running; empty until Docker has listed them
  * @param assessments the assessment of this host for each VIP
  * @param report the part of this state that is sent to the other agents
  */
@@ -22,10 +26,12 @@ public record AddressTracking(
         Optional<String> agentName,
         List<AddressReport.Router> routers,
         List<Claimant> containers,
+        Optional<Timed<List<Integer>>> proxyPorts,
+        Optional<List<String>> proxies,
         Map<String, Assessment> assessments,
         AddressReport report) {
-    static final AddressTracking INITIAL =
-            new AddressTracking(Optional.empty(), List.of(), List.of(), Map.of(), AddressReport.EMPTY);
+    static final AddressTracking INITIAL = new AddressTracking(
+            Optional.empty(), List.of(), List.of(), Optional.empty(), Optional.empty(), Map.of(), AddressReport.EMPTY);
 
     /** How suitable this host is to own a VIP, from best to worst. */
     public enum Fitness {
@@ -84,7 +90,10 @@ public record AddressTracking(
 
     /** Returns the published ports by which the hosts are compared; none while they are unknown. */
     public List<Integer> comparedPorts() {
-        return report.paths().map(AddressReport.ClientPaths::ports).orElse(List.of());
+        return proxyPorts
+                .map(Timed::value)
+                .or(() -> report.paths().map(AddressReport.ClientPaths::ports))
+                .orElse(List.of());
     }
 
     /** Returns the UDP port of the overlay networks, if a service is known to use one. */
@@ -96,10 +105,23 @@ public record AddressTracking(
         return switch (observation) {
             case Observation.RoutersChanged changed ->
                 new AddressTracking(
-                        Optional.of(changed.agentName()), changed.routers(), containers, assessments, report);
+                        Optional.of(changed.agentName()),
+                        changed.routers(),
+                        containers,
+                        proxyPorts,
+                        proxies,
+                        assessments,
+                        report);
             // The assessment does not overwrite the name and the routers, which only the VRRP side sets.
             case Observation.AddressesAssessed(AddressTracking next) ->
-                new AddressTracking(agentName, routers, next.containers, next.assessments, next.report);
+                new AddressTracking(
+                        agentName,
+                        routers,
+                        next.containers,
+                        next.proxyPorts,
+                        next.proxies,
+                        next.assessments,
+                        next.report);
             default -> this;
         };
     }

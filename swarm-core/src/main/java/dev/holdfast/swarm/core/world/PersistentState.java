@@ -28,6 +28,7 @@ import java.util.Optional;
  *     forced recovery
  * @param lostManagers the managers that became unreachable while this node still had a leader
  * @param partition the managers that may have formed their own cluster behind a partition
+ * @param proxies see {@link World#standaloneProxies}
  */
 public record PersistentState(
         boolean everInSwarm,
@@ -40,7 +41,8 @@ public record PersistentState(
         NodeRoles nodeRoles,
         LoadBalancerGossip loadBalancerGossip,
         LostManagers lostManagers,
-        PartitionDetector.Saved partition) {
+        PartitionDetector.Saved partition,
+        List<String> proxies) {
 
     public static final PersistentState INITIAL = new PersistentState(
             /* everInSwarm= */ false,
@@ -53,7 +55,8 @@ public record PersistentState(
             NodeRoles.INITIAL,
             LoadBalancerGossip.EMPTY,
             LostManagers.INITIAL,
-            PartitionDetector.Saved.INITIAL);
+            PartitionDetector.Saved.INITIAL,
+            List.of());
 
     /**
      * Returns the state after an observation. Only query results change the state, and only once Docker has been
@@ -92,7 +95,8 @@ public record PersistentState(
                 nodeRoles.update(completed, snapshot, world),
                 loadBalancerGossip.update(observation, world),
                 lostManagers.update(completed, snapshot, world),
-                world.transientState().partition().toSaved(partition));
+                world.transientState().partition().toSaved(partition),
+                world.standaloneProxies());
         // Every reconciliation round compares this state with the saved one, which is fastest if both are the same
         // instance. Reusing the instance is only an optimization, and takes a comparison itself, so it is tried only
         // after a poll.

@@ -248,7 +248,7 @@ public sealed interface Query<T> {
 
     // Service VIPs.
 
-    /** Lists the containers on this host that claim a VIP. Works without a Swarm. */
+    /** Lists the containers on this host that a VIP may follow. Works without a Swarm. */
     record ListClaimants() implements Query<ApiReply<List<Claimant>>> {}
 
     // The paths that client traffic takes. See Measurements.

@@ -121,6 +121,11 @@ public record World(
         return config.heal().policy();
     }
 
+    /** Returns the names of the local standalone proxies that were seen running, and that nobody has stopped since. */
+    public List<String> standaloneProxies() {
+        return addressTracking().proxies().orElse(persistentState.proxies());
+    }
+
     /** Returns how well this host can serve its VIPs. */
     public AddressTracking addressTracking() {
         return transientState.addressTracking();

@@ -283,13 +283,30 @@ class AddressPolicyTest {
 
     private static Claimant container(
             String service, Optional<String> taskId, State state, List<Claimant.Binding> bindings) {
-        return new Claimant(service, taskId, VIP, /* inherited= */ false, state, /* isolated= */ true, bindings);
+        return new Claimant(
+                service,
+                service,
+                taskId,
+                Optional.of(VIP),
+                /* inherited= */ false,
+                /* essential= */ true,
+                state,
+                /* isolated= */ true,
+                bindings);
     }
 
     /** Returns a ready container on the host's network. */
     private static Claimant onHostNetwork(String service, String taskId, String label, boolean labelFromImage) {
         return new Claimant(
-                service, Optional.of(taskId), label, labelFromImage, State.READY, /* isolated= */ false, List.of());
+                service,
+                service,
+                Optional.of(taskId),
+                Optional.of(label),
+                labelFromImage,
+                /* essential= */ true,
+                State.READY,
+                /* isolated= */ false,
+                List.of());
     }
 
     /** Makes the VIP claimable, and starts a ready container that claims the VIP on every host. */
@@ -416,9 +433,11 @@ class AddressPolicyTest {
         deploy(List.of(inHostMode("web", 1, 80).build()));
         Claimant pihole = new Claimant(
                 "pihole",
+                "pihole",
                 Optional.empty(),
-                "10.0.0.53",
+                Optional.of("10.0.0.53"),
                 /* inherited= */ false,
+                /* essential= */ true,
                 State.READY,
                 /* isolated= */ true,
                 PORT_80);
@@ -888,6 +907,174 @@ class AddressPolicyTest {
         a.setContainers(onHostNetwork("web", "a", VIP + ",10.0.0.1", /* labelFromImage= */ true));
         assertThat(runSeconds(1)).containsExactly(UNFIT, FIT, FIT);
         assertThat(a.findings()).containsExactly(FindingCode.VIP_LABEL_MISPLACED);
+    }
+
+    /** Tests a proxy without a label on the worker {@code b}, in a Swarm whose services publish no web port. */
+    @Nested
+    class WithStandaloneProxy {
+        private final Claimant running = proxy(State.READY, /* essential= */ true, PORT_80);
+        private final Claimant crashed = proxy(State.DOWN, /* essential= */ true, List.of());
+
+        private static Claimant proxy(State state, boolean essential, List<Claimant.Binding> bindings) {
+            return new Claimant(
+                    "traefik",
+                    "traefik",
+                    Optional.empty(),
+                    Optional.empty(),
+                    /* inherited= */ false,
+                    essential,
+                    state,
+                    /* isolated= */ true,
+                    bindings);
+        }
+
+        private void run(Node node, Claimant container) {
+            node.setContainers(container);
+            node.openPorts = container.bindings().isEmpty() ? NO_PORTS : Set.of(80);
+        }
+
+        private void remove(Node node) {
+            node.removeContainers();
+            node.openPorts = NO_PORTS;
+        }
+
+        private List<FindingCode> allFindings() {
+            return nodes.stream().flatMap(node -> node.findings().stream()).toList();
+        }
+
+        @BeforeEach
+        void removeWebService() {
+            deploy(List.of());
+            nodes.forEach(this::remove);
+            runSeconds(STEADY_STATE_SECONDS);
+        }
+
+        @ParameterizedTest
+        @ValueSource(booleans = {true, false})
+        void followsProxyWithOrWithoutLeader(boolean hasLeader) {
+            if (!hasLeader) {
+                a.builder.withDocker(SwarmState.NO_LEADER);
+            }
+            run(b, running);
+
+            assertThat(runSeconds(WARNING_SECONDS)).containsExactly(OUTDONE, FIT, OUTDONE);
+            assertThat(a.assessment().lastHandover()).isPresent();
+            assertThat(allFindings()).isEmpty();
+        }
+
+        @ParameterizedTest
+        @CsvSource({
+            // address, port, TCP, essential
+            "127.0.0.1, 80, true, true",
+            "10.0.0.62, 80, true, true",
+            "10.0.0.70, 80, true, true",
+            "::, 80, true, true",
+            "0.0.0.0, 443, false, true",
+            "0.0.0.0, 8080, true, true",
+            "0.0.0.0, 80, true, false"
+        })
+        void neitherFollowsNorReportsOtherContainers(String address, int port, boolean tcp, boolean essential) {
+            run(
+                    b,
+                    proxy(
+                            State.READY,
+                            essential,
+                            List.of(new Claimant.Binding(InetAddress.ofLiteral(address), port, tcp))));
+            assertThat(runSeconds(WARNING_SECONDS)).containsOnly(FIT);
+
+            run(b, crashed);
+            runSeconds(PROPAGATION_SECONDS);
+            assertThat(allFindings()).isEmpty();
+        }
+
+        @ParameterizedTest
+        @CsvSource({"10.0.0.61, true", "0.0.0.0, false"})
+        void doesNotMistakeAnotherContainerForTheProxy(String address, boolean essential) {
+            run(a, proxy(State.READY, essential, List.of(binding(address, 80))));
+            run(b, running);
+
+            assertThat(runSeconds(WARNING_SECONDS)).containsExactly(OUTDONE, FIT, OUTDONE);
+        }
+
+        @Test
+        void prefersServiceThatPublishesAWebPort() {
+            deploy(List.of(inHostMode("web", 1, 443).build()));
+            c.openPorts = Set.of(443);
+            run(b, running);
+            assertThat(runSeconds(WARNING_SECONDS)).containsExactly(OUTDONE, OUTDONE, FIT);
+
+            run(b, crashed);
+            runSeconds(PROPAGATION_SECONDS);
+            assertThat(allFindings()).isEmpty();
+        }
+
+        @Test
+        void ignoresOtherPortsUntilProxyHasBeenGoneForAMinute() {
+            deploy(List.of(inHostMode("dns", ServiceBuilder.GLOBAL, 53).build()));
+            c.openPorts = Set.of(53);
+            run(b, running);
+            runSeconds(WARNING_SECONDS);
+            moveVipTo(b);
+            assertThat(runSeconds(STEADY_STATE_SECONDS)).containsExactly(OUTDONE, FIT, OUTDONE);
+
+            remove(b);
+            for (int second = 0; second < STEADY_STATE_SECONDS - PROPAGATION_SECONDS; second++) {
+                assertThat(runSeconds(1).get(1)).isEqualTo(FIT);
+                assertThat(allFindings()).isEmpty();
+            }
+            assertThat(runSeconds(WARNING_SECONDS)).containsExactly(OUTDONE, OUTDONE, FIT);
+        }
+
+        @Test
+        void reportsProxyOnlyOnceItHasStoppedOnEveryHost() {
+            run(a, running);
+            run(b, running);
+            assertThat(runSeconds(WARNING_SECONDS)).containsExactly(FIT, FIT, OUTDONE);
+
+            run(a, crashed);
+            assertThat(runSeconds(WARNING_SECONDS)).containsExactly(OUTDONE, FIT, OUTDONE);
+            assertThat(allFindings()).isEmpty();
+
+            run(b, crashed);
+            runSeconds(10 * STEADY_STATE_SECONDS);
+            assertThat(allFindings()).containsExactly(FindingCode.PROXY_STOPPED, FindingCode.PROXY_STOPPED);
+            assertThat(AddressFindings.of(b.builder.world()).getFirst().text())
+                    .isEqualTo("The proxy container traefik has stopped on b. It published port 80 or 443, and no other"
+                            + " container or service does, so clients cannot reach your sites at the VIP.");
+
+            run(a, running);
+            runSeconds(PROPAGATION_SECONDS);
+            assertThat(allFindings()).isEmpty();
+        }
+
+        @ParameterizedTest
+        @CsvSource({"READY, true", "STOPPING, false"})
+        void remembersAcrossARebootWhetherSomeoneStoppedTheProxy(State lastState, boolean reported) {
+            run(b, running);
+            runSeconds(PROPAGATION_SECONDS);
+            run(b, proxy(lastState, /* essential= */ true, PORT_80));
+            runSeconds(PROPAGATION_SECONDS);
+
+            b.builder.restartAgent();
+            b.builder.stub(new Query.ListClaimants(), new ApiReply.NotSent<>());
+            runSeconds(PROPAGATION_SECONDS);
+            run(b, crashed);
+            runSeconds(2 * STEADY_STATE_SECONDS);
+
+            assertThat(allFindings()).isEqualTo(reported ? List.of(FindingCode.PROXY_STOPPED) : List.of());
+        }
+
+        @Test
+        void ignoresProxyIfNoVipTracksTheSwarm() {
+            kind = Kind.SERVICE;
+            run(b, running);
+            runSeconds(WARNING_SECONDS);
+            assertThat(a.builder.world().addressTracking().comparedPorts()).isEmpty();
+
+            run(b, crashed);
+            runSeconds(PROPAGATION_SECONDS);
+            assertThat(allFindings()).doesNotContain(FindingCode.PROXY_STOPPED);
+        }
     }
 
     /** Tests the ratings and the findings about services, which follow from the same measurements. */
