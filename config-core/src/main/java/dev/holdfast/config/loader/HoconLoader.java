@@ -129,8 +129,8 @@ public final class HoconLoader {
     }
 
     /**
-     * Rejects check scripts that run {@code docker swarm init --force-new-cluster}. Such a hook is simply skipped at
-     * run time, but skipping a check would make an unhealthy host appear healthy.
+     * Rejects check scripts that run {@code docker swarm init --force-new-cluster}. A notify hook that runs this
+     * command is simply skipped at run time, but skipping a check would make an unhealthy host appear healthy.
      */
     private static void rejectForcingChecks(HoldfastConfig config, ConfigReport report) throws ConfigException {
         if (config.scriptsMayForce()) {

@@ -118,14 +118,16 @@ record DockerInventory(DockerApi api) {
 
     /** Returns a short hash of the spec. Empty parts are ignored, because Docker treats them like missing ones. */
     private static String fingerprint(JsonNode spec) {
-        return StateDirectory.checksum(withoutEmptyParts(spec.deepCopy()).toString())
-                .substring(0, FINGERPRINT_LENGTH);
+        JsonNode copy = spec.deepCopy();
+        removeEmptyParts(copy);
+        return StateDirectory.checksum(copy.toString()).substring(0, FINGERPRINT_LENGTH);
     }
 
-    private static JsonNode withoutEmptyParts(JsonNode node) {
-        node.forEach(DockerInventory::withoutEmptyParts);
-        return node instanceof ObjectNode object
-                ? object.removeIf(part -> part.isNull() || (part.isContainerNode() && part.isEmpty()))
-                : node;
+    /** Removes null and empty fields in place. Children come first, because that may leave their parent empty. */
+    private static void removeEmptyParts(JsonNode node) {
+        node.forEach(DockerInventory::removeEmptyParts);
+        if (node instanceof ObjectNode object) {
+            object.removeIf(part -> part.isNull() || (part.isContainerNode() && part.isEmpty()));
+        }
     }
 }

@@ -62,16 +62,16 @@ final class NoQuorumAlive implements ForceCondition {
         if (!unprobed.isEmpty()) {
             return Optional.of(new Plan.Refuse(Reason.MANAGER_NOT_PROBED, Manager.displayNames(unprobed)));
         }
-        for (List<Manager> managers : world.membership().views()) {
-            Quorum otherVotes =
-                    new Quorum(managers.size(), findAlive(managers, world).size());
+        for (List<Manager> otherManagers : world.membership().views()) {
+            Quorum otherVotes = new Quorum(
+                    otherManagers.size(), findAlive(otherManagers, world).size());
             boolean quorumWithOwnVote =
                     otherVotes.withExtraMember(/* voting= */ true).hasMajority();
             boolean quorumWithoutOwnVote =
                     otherVotes.withExtraMember(/* voting= */ false).hasMajority();
             if (quorumWithOwnVote) {
                 Reason reason = quorumWithoutOwnVote ? Reason.OTHERS_MAY_HAVE_QUORUM : Reason.QUORUM_STILL_POSSIBLE;
-                return Optional.of(new Plan.Refuse(reason, describeCounts(managers, world)));
+                return Optional.of(new Plan.Refuse(reason, describeCounts(otherManagers, world)));
             }
         }
         return Optional.empty();
@@ -80,30 +80,30 @@ final class NoQuorumAlive implements ForceCondition {
     /** Describes how many managers are alive, for each list of managers. */
     static String describeCounts(World world) {
         return world.membership().views().stream()
-                .map(managers -> describeCounts(managers, world))
+                .map(otherManagers -> describeCounts(otherManagers, world))
                 .distinct()
                 .collect(Collectors.joining("; "));
     }
 
-    private static String describeCounts(List<Manager> managers, World world) {
-        List<Manager> alive = findAlive(managers, world);
+    private static String describeCounts(List<Manager> otherManagers, World world) {
+        List<Manager> alive = findAlive(otherManagers, world);
         String names = alive.stream()
                 .map(manager -> ManagerProbes.describeManager(manager, world))
                 .collect(Collectors.joining(", "));
-        Quorum quorum = new Quorum(managers.size(), alive.size()).withExtraMember(/* voting= */ true);
+        Quorum quorum = new Quorum(otherManagers.size(), alive.size()).withExtraMember(/* voting= */ true);
         return "%d of %d other managers responding%s, quorum is %d of %d"
                 .formatted(
                         alive.size(),
-                        managers.size(),
+                        otherManagers.size(),
                         alive.isEmpty() ? "" : ": " + names,
                         quorum.requiredVotes(),
                         quorum.members());
     }
 
     /** Returns the managers that are alive or were not probed. Entries with the same address count once. */
-    private static List<Manager> findAlive(List<Manager> managers, World world) {
+    private static List<Manager> findAlive(List<Manager> otherManagers, World world) {
         Map<String, Manager> aliveByAddress = new LinkedHashMap<>();
-        for (Manager manager : managers) {
+        for (Manager manager : otherManagers) {
             if (ManagerProbes.livenessOf(manager, world) != ManagerProbes.Liveness.SILENT) {
                 String address = manager.endpoint().map(Endpoint::toString).orElse(manager.id());
                 aliveByAddress.putIfAbsent(address, manager);

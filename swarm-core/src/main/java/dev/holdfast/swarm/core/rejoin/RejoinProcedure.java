@@ -78,6 +78,8 @@ public record RejoinProcedure(World world, ActionHistory.Entry leaveEntry, Opera
         // A broken daemon may report no node id, so only the journal shows whether it has left.
         boolean hasOldNodeId = snapshot.isOwnNode(leave.formerNode().id());
         if (hasOldNodeId || (state == SwarmState.BROKEN && !surelyLeft)) {
+            // Docker may still be completing the leave, so this step must not run at once. gracePeriod() delays it,
+            // because it delays every EndRejoin before the label step, which a node that never left has not reached.
             return step(new Operation.EndRejoin(), "the node never left the Swarm");
         }
         if (surelyLeft && (state == SwarmState.BROKEN || state == SwarmState.STARTING)) {
@@ -137,7 +139,7 @@ public record RejoinProcedure(World world, ActionHistory.Entry leaveEntry, Opera
     /**
      * Returns the delay before a step. Only the two steps that give up on something are delayed. One aborts the join.
      * The other ends the procedure without copying the labels, which requires a leader that a new manager may not see
-     * at once.
+     * at once. {@link #nextStep} also relies on this second delay when the node seems never to have left.
      */
     Duration gracePeriod(Operation operation) {
         boolean givesUp = operation instanceof Operation.AbortJoin
@@ -180,18 +182,23 @@ public record RejoinProcedure(World world, ActionHistory.Entry leaveEntry, Opera
     }
 
     /**
-     * Stops a task that Docker has left running, as it does when a broken node leaves the Swarm. The task keeps serving
-     * clients for as long as there is no Swarm to join.
+     * Stops a task that Docker has left running, as it does when a broken node leaves the Swarm.
      */
     private Plan planStop(TaskContainer task) {
         Operation stop = new Operation.StopContainer(task.containerId());
         boolean wasTried = completedAttempts(Action.STOP_CONTAINER)
                 .anyMatch(entry -> entry.operation().equals(stop));
-        return wasTried || agentsToJoinThrough().isEmpty()
-                ? new Plan.Refuse(
-                        Reason.JOIN_AWAITS_OLD_TASKS,
-                        "if the task keeps running, run sudo docker stop " + task.containerId())
-                : new Plan.Act(stop, Reason.JOIN_AWAITS_OLD_TASKS, RequiredPolicy.ANY, task.service());
+        Plan refusal = new Plan.Refuse(
+                Reason.JOIN_AWAITS_OLD_TASKS, "if the task keeps running, run sudo docker stop " + task.containerId());
+        if (wasTried) {
+            // The stop is attempted only once. A task that is still listed afterwards is left to the operator.
+            return refusal;
+        }
+        if (agentsToJoinThrough().isEmpty()) {
+            // There is no Swarm to join yet, so the task may as well keep serving its clients.
+            return refusal;
+        }
+        return new Plan.Act(stop, Reason.JOIN_AWAITS_OLD_TASKS, RequiredPolicy.ANY, task.service());
     }
 
     /**
@@ -201,15 +208,16 @@ public record RejoinProcedure(World world, ActionHistory.Entry leaveEntry, Opera
     private List<String> agentsToJoinThrough() {
         LeaderReports peersWithLeader = LeaderReports.of(world, leave.formerNode());
         boolean acceptsOlderState = leaveEntry.endedAt().hasReachedAge(NEWEST_STATE_ONLY_PERIOD, world.now());
+        long targetEpoch = leave.epoch();
+        long ownEpochBeforeLeave = leave.formerNode().epoch();
         List<String> agents = new ArrayList<>();
         for (Heartbeat report : peersWithLeader.reports()) {
             long epoch = report.stateVersion().epoch();
             // An older Raft state qualifies only with several managers. A single manager with an older state is about
             // to leave and rejoin itself, but would stay if this node joined and made it a quorum.
-            boolean isFallback = acceptsOlderState
-                    && epoch >= leave.formerNode().epoch()
-                    && peersWithLeader.hasSeveralManagers(report);
-            boolean hasNewestState = epoch >= leave.epoch();
+            boolean isFallback =
+                    acceptsOlderState && epoch >= ownEpochBeforeLeave && peersWithLeader.hasSeveralManagers(report);
+            boolean hasNewestState = epoch >= targetEpoch;
             if (hasNewestState || isFallback) {
                 agents.add(report.agent());
             }

@@ -149,7 +149,7 @@ public record PartitionDetector(
         if (docker.is(SwarmState.WORKER)) {
             return INITIAL;
         }
-        return docker.snapshotWithLeader().map(this::retainCurrentManagers).orElse(this);
+        return docker.snapshotWithLeader().map(this::withClusterAndManagers).orElse(this);
     }
 
     private PartitionDetector withoutWitnessDeadline() {
@@ -157,10 +157,11 @@ public record PartitionDetector(
     }
 
     /**
-     * Drops rivals that are no longer managers: an operator has resolved the conflict by a forced recovery or a
-     * demotion.
+     * Follows the cluster and the managers in a snapshot with a leader. If the cluster ID is new, the detector adopts
+     * it and is reset, which forgets the rivals, the proven witnesses and the deadline. Otherwise it drops the rivals
+     * that are no longer managers: an operator has resolved the conflict by a forced recovery or a demotion.
      */
-    private PartitionDetector retainCurrentManagers(SwarmSnapshot snapshot) {
+    private PartitionDetector withClusterAndManagers(SwarmSnapshot snapshot) {
         Optional<String> currentClusterId = snapshot.cluster().map(ClusterFacts::id);
         boolean joinedOtherCluster = currentClusterId.isPresent() && !currentClusterId.equals(clusterId);
         if (joinedOtherCluster) {

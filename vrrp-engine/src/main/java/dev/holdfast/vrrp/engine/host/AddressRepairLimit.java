@@ -10,7 +10,7 @@ public final class AddressRepairLimit {
     /** The pause between further repairs. */
     public static final long PAUSE_NANOS = 1_000_000_000;
 
-    private long windowEnds = Long.MIN_VALUE;
+    private long windowEndsAtNanos = Long.MIN_VALUE;
     private int repairsInWindow;
     private long nextAt = Long.MIN_VALUE;
 
@@ -26,8 +26,8 @@ public final class AddressRepairLimit {
 
     /** Records a repair. */
     void repaired(long now) {
-        if (now >= windowEnds) {
-            windowEnds = now + WINDOW_NANOS;
+        if (now >= windowEndsAtNanos) {
+            windowEndsAtNanos = now + WINDOW_NANOS;
             repairsInWindow = 0;
         }
         repairsInWindow++;

@@ -16,6 +16,12 @@ import org.slf4j.LoggerFactory;
 public final class ArpSettings {
     private static final Logger LOG = LoggerFactory.getLogger(ArpSettings.class);
 
+    /** The value of arp_ignore with which an interface answers only for the addresses that are configured on it. */
+    static final int REPLY_ONLY_FOR_OWN_ADDRESSES = 1;
+
+    /** The value of arp_announce with which ARP requests prefer a sender address of the outgoing interface. */
+    private static final int USE_BEST_LOCAL_SOURCE = 2;
+
     /**
      * The two settings of one interface.
      *
@@ -25,7 +31,8 @@ public final class ArpSettings {
     record Values(int ignore, int announce) {
         /** Returns the settings raised to the required minimum. Stricter values are kept. */
         private Values restricted() {
-            return new Values(ignore == 0 ? 1 : ignore, Math.max(announce, 2));
+            return new Values(
+                    ignore == 0 ? REPLY_ONLY_FOR_OWN_ADDRESSES : ignore, Math.max(announce, USE_BEST_LOCAL_SOURCE));
         }
 
         private Map<Ipv4Conf, Integer> settings() {
@@ -84,13 +91,13 @@ public final class ArpSettings {
 
     /** Restores the settings of interfaces without a virtual MAC. */
     void restoreUnused() {
-        byInterface.entrySet().removeIf(inherited -> {
-            Entry entry = inherited.getValue();
+        byInterface.entrySet().removeIf(indexAndEntry -> {
+            Entry entry = indexAndEntry.getValue();
             if (entry.users > 0) {
                 return false;
             }
             if (!entry.original.equals(entry.original.restricted())) {
-                set(inherited.getKey(), entry.original);
+                set(indexAndEntry.getKey(), entry.original);
             }
             return true;
         });

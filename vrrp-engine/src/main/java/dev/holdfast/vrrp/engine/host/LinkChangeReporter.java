@@ -11,15 +11,15 @@ public final class LinkChangeReporter {
 
     /** Reports the links that changed since the last call. */
     public void reportChanges(HostNetwork network, EngineListener listener) {
-        Map<String, LinkState> now = network.linkStates();
-        if (now.equals(reported)) {
+        Map<String, LinkState> current = network.linkStates();
+        if (current.equals(reported)) {
             return;
         }
         Map<String, LinkState> before = reported;
-        reported = now;
-        Map<String, LinkState> changed = new HashMap<>(now);
-        before.keySet().forEach(name -> changed.putIfAbsent(name, LinkState.ABSENT));
-        changed.forEach((name, state) -> {
+        reported = current;
+        Map<String, LinkState> currentAndRemoved = new HashMap<>(current);
+        before.keySet().forEach(name -> currentAndRemoved.putIfAbsent(name, LinkState.ABSENT));
+        currentAndRemoved.forEach((name, state) -> {
             if (state != before.getOrDefault(name, LinkState.ABSENT)) {
                 listener.linkChanged(name, state);
             }

@@ -29,7 +29,7 @@ public final class LinkDebouncer {
         actual.forEach((name, state) -> {
             Change change = links.getOrDefault(name, Change.settled(LinkState.ABSENT));
             if (change.actual() != state) {
-                change = begin(now, change.shown(), state, delays.getOrDefault(name, LinkDelay.NONE));
+                change = beginChange(now, change.shown(), state, delays.getOrDefault(name, LinkDelay.NONE));
             }
             links.put(name, change.untilNanos() <= now ? Change.settled(state) : change);
         });
@@ -37,7 +37,7 @@ public final class LinkDebouncer {
                 links.values().stream().mapToLong(Change::untilNanos).min().orElse(Long.MAX_VALUE);
     }
 
-    private static Change begin(long now, LinkState from, LinkState to, LinkDelay delay) {
+    private static Change beginChange(long now, LinkState from, LinkState to, LinkDelay delay) {
         if (from != LinkState.UP && to == LinkState.UP) {
             return new Change(to, LinkState.COMING_UP, now + delay.up().toNanos());
         }

@@ -17,7 +17,7 @@ public final class RenewalThread implements AutoCloseable {
     private final ExecutorService thread = Executors.newSingleThreadExecutor(
             Thread.ofPlatform().daemon().name("vrrp-renewals").factory());
     private final ToIntFunction<AddressRequest> kernel;
-    private CompletableFuture<Void> last = CompletableFuture.completedFuture(null);
+    private CompletableFuture<Void> lastRenewal = CompletableFuture.completedFuture(null);
 
     /** @param kernel renews an address, and returns 0 or -errno */
     public RenewalThread(ToIntFunction<AddressRequest> kernel) {
@@ -26,7 +26,7 @@ public final class RenewalThread implements AutoCloseable {
 
     /** Queues a renewal. The {@code result} callback receives 0 or -errno on the renewal thread. */
     public void renew(AddressRequest address, IntConsumer result) {
-        last = CompletableFuture.runAsync(() -> result.accept(kernel.applyAsInt(address)), thread);
+        lastRenewal = CompletableFuture.runAsync(() -> result.accept(kernel.applyAsInt(address)), thread);
     }
 
     /**
@@ -34,8 +34,9 @@ public final class RenewalThread implements AutoCloseable {
      * removal waits for the same kernel lock anyway.
      */
     public void await() {
-        if (!last.isDone()) {
-            last.exceptionally(_ -> null).join();
+        // The single thread runs the renewals in order, so the last one to be queued is the last to finish.
+        if (!lastRenewal.isDone()) {
+            lastRenewal.exceptionally(_ -> null).join();
         }
     }
 

@@ -17,7 +17,7 @@ import java.util.Set;
 public final class SecondaryPromotion {
     private final NetlinkClient netlink;
     private final Map<Integer, Set<VipKeeper>> instancesByLink = new HashMap<>();
-    private final Set<Integer> changedLinks = new HashSet<>();
+    private final Set<Integer> linksToRestore = new HashSet<>();
 
     /** Changes the setting through the given client. */
     public SecondaryPromotion(NetlinkClient netlink) {
@@ -33,12 +33,12 @@ public final class SecondaryPromotion {
         Set<VipKeeper> instances = instancesByLink.get(link.index());
         if (instances == null) {
             if (Ipv4Conf.PROMOTE_SECONDARIES.read(link.name()) == 0) {
-                int result = set(link.index(), 1);
+                int result = setPromotion(link.index(), /* enabled= */ true);
                 if (result < 0) {
                     return Optional.of(
                             "cannot set promote_secondaries on " + link.name() + ": " + netlink.describe(result));
                 }
-                changedLinks.add(link.index());
+                linksToRestore.add(link.index());
             }
             instances = new HashSet<>();
             instancesByLink.put(link.index(), instances);
@@ -50,17 +50,19 @@ public final class SecondaryPromotion {
     /** Unregisters an instance, and restores the setting on the interfaces that no other instance uses. */
     void release(VipKeeper instance) {
         instancesByLink.entrySet().removeIf(entry -> {
-            boolean last = entry.getValue().remove(instance) && entry.getValue().isEmpty();
-            if (last && changedLinks.remove(entry.getKey())) {
+            boolean wasLastUser =
+                    entry.getValue().remove(instance) && entry.getValue().isEmpty();
+            if (wasLastUser && linksToRestore.remove(entry.getKey())) {
                 // This fails only if the interface is gone.
-                set(entry.getKey(), 0);
+                setPromotion(entry.getKey(), /* enabled= */ false);
             }
-            return last;
+            return wasLastUser;
         });
     }
 
-    private int set(int ifindex, int value) {
-        int result = netlink.setIpv4(ifindex, Map.of(Ipv4Conf.PROMOTE_SECONDARIES, value));
+    /** Returns 0 or -errno. An interface that no longer exists counts as success. */
+    private int setPromotion(int ifindex, boolean enabled) {
+        int result = netlink.setIpv4(ifindex, Map.of(Ipv4Conf.PROMOTE_SECONDARIES, enabled ? 1 : 0));
         return Errno.ENODEV.is(result) ? 0 : result;
     }
 }

@@ -35,7 +35,7 @@ public final class VipKeeper implements AddressInstaller.Devices {
     private boolean renewedLate;
 
     /** The MAC addresses of the VIPs' interfaces, as last announced to the neighbors. */
-    private List<Long> macs = List.of();
+    private List<Long> announcedMacs = List.of();
 
     /** The interface to which the VIPs were last added. If it is renamed, they must still be removed from it. */
     private int lastIfindex;
@@ -95,19 +95,19 @@ public final class VipKeeper implements AddressInstaller.Devices {
     }
 
     /** Applies a new spec. Call {@link #releaseRemoved} first. */
-    public void configure(InstanceSpec changed) {
-        if (!changed.promoteSecondaries()) {
+    public void configure(InstanceSpec next) {
+        if (!next.promoteSecondaries()) {
             services.promotion().release(this);
         }
-        spec = changed;
-        all = allOf(changed);
+        spec = next;
+        all = allOf(next);
     }
 
     /** Adds missing addresses and gives existing ones the configured lifetime. */
     public void acquire(long now) {
         retryAtNanos = Long.MAX_VALUE;
         lastIfindex = defaultIfindex.getAsInt();
-        macs = macs();
+        announcedMacs = currentMacs();
         AddressInstaller.Outcome outcome = services.addressInstaller().acquire(this, all, lifetimeSeconds());
         reportFailures(now, outcome);
         if (outcome.added().size() < all.size()) {
@@ -157,10 +157,10 @@ public final class VipKeeper implements AddressInstaller.Devices {
 
     private void release(long now, List<VipAddress> addresses) {
         if (lastIfindex != 0 && lastIfindex != defaultIfindex.getAsInt()) {
-            reportFailures(
-                    now,
-                    services.addressInstaller()
-                            .release(vip -> vip.options().device().isEmpty() ? lastIfindex : 0, addresses, isOwner()));
+            // VIPs that name their own device are skipped here (index 0), and released below.
+            AddressInstaller.Devices formerInterface =
+                    vip -> vip.options().device().isEmpty() ? lastIfindex : 0;
+            reportFailures(now, services.addressInstaller().release(formerInterface, addresses, isOwner()));
         }
         reportFailures(now, services.addressInstaller().release(this, addresses, isOwner()));
     }
@@ -176,24 +176,36 @@ public final class VipKeeper implements AddressInstaller.Devices {
             promoteSecondaries(now);
         }
         if (master) {
-            if (now < repairs.nextAtNanos()) {
-                // A program that keeps removing the address must not delay the advertisements.
-                retryAtNanos = repairs.nextAtNanos();
-                return false;
-            }
-            AddressInstaller.Outcome outcome = services.addressInstaller().acquire(this, all, lifetimeSeconds());
-            if (!outcome.added().isEmpty()) {
-                reportRestored(now, outcome.added());
-                repairs.repaired(now);
-                if (outcome.added().size() == all.size()) {
-                    lifetime.renewed(now, spec);
-                }
-            }
-            reportFailures(now, outcome);
-            List<Long> announcedMacs = macs;
-            macs = macs();
-            return !outcome.added().isEmpty() || !macs.equals(announcedMacs);
+            return restoreMissing(now);
         }
+        removeUnwanted(now);
+        return false;
+    }
+
+    /** Adds a MASTER's missing VIPs, and returns whether the VIPs must be announced. */
+    private boolean restoreMissing(long now) {
+        if (now < repairs.nextAtNanos()) {
+            // A program that keeps removing the address must not delay the advertisements.
+            retryAtNanos = repairs.nextAtNanos();
+            return false;
+        }
+        AddressInstaller.Outcome outcome = services.addressInstaller().acquire(this, all, lifetimeSeconds());
+        if (!outcome.added().isEmpty()) {
+            reportRestored(now, outcome.added());
+            repairs.repaired(now);
+            // Only the added VIPs have a new lifetime, so the renewal is postponed only if all were added.
+            if (outcome.added().size() == all.size()) {
+                lifetime.renewed(now, spec);
+            }
+        }
+        reportFailures(now, outcome);
+        List<Long> previousMacs = announcedMacs;
+        announcedMacs = currentMacs();
+        return !outcome.added().isEmpty() || !announcedMacs.equals(previousMacs);
+    }
+
+    /** Removes the VIPs that are on this host although the instance is not MASTER. */
+    private void removeUnwanted(long now) {
         AddressInstaller.Outcome outcome = services.addressInstaller().release(this, all, isOwner());
         if (!outcome.removed().isEmpty()) {
             errorLog.report(
@@ -202,10 +214,9 @@ public final class VipKeeper implements AddressInstaller.Devices {
                             + " although this host is not MASTER; removed");
         }
         reportFailures(now, outcome);
-        return false;
     }
 
-    private List<Long> macs() {
+    private List<Long> currentMacs() {
         return all.stream()
                 .map(vip -> services.network().link(ifindexOf(vip)))
                 .map(link -> link == null ? 0 : link.mac())
@@ -223,18 +234,15 @@ public final class VipKeeper implements AddressInstaller.Devices {
     }
 
     private void reportRestored(long now, List<VipAddress> added) {
-        int port = services.network().removerOf(added.getFirst().address());
-        if (renewedLate && port == 0) {
+        int removerPort = services.network().removerOf(added.getFirst().address());
+        if (renewedLate && removerPort == 0) {
             // The address has expired, which the late renewal has already reported.
             return;
         }
-        errorLog.report(
-                now,
-                join(added) + " " + describeLoss(now, added)
-                        + (lifetime.hasExpired(now, spec) ? "" : removalCause.describe(port))
-                        + (repairs.isExceeded()
-                                ? "; it keeps disappearing, and is now restored once per second"
-                                : "; restored"));
+        String cause = lifetime.hasExpired(now, spec) ? "" : removalCause.describe(removerPort);
+        String action =
+                repairs.isExceeded() ? "; it keeps disappearing, and is now restored once per second" : "; restored";
+        errorLog.report(now, join(added) + " " + describeLoss(now, added) + cause + action);
     }
 
     private String describeLoss(long now, List<VipAddress> vanished) {

@@ -30,27 +30,36 @@ import org.slf4j.LoggerFactory;
  */
 public final class VirtualMacLink {
     private static final Logger LOG = LoggerFactory.getLogger(VirtualMacLink.class);
-    private static final Path IPV4 = Path.of("/proc/sys/net/ipv4/conf");
-    private static final Path IPV6 = Path.of("/proc/sys/net/ipv6/conf");
+    private static final Path IPV4_SYSCTLS = Path.of("/proc/sys/net/ipv4/conf");
+    private static final Path IPV6_SYSCTLS = Path.of("/proc/sys/net/ipv6/conf");
+    private static final int RP_FILTER_LOOSE = 2;
 
     /**
      * The macvlan's IPv4 settings. Reverse path filtering must be loose, because packets arrive on the macvlan while
      * the return route uses the parent interface.
      */
-    private static final Map<Ipv4Conf, Integer> IPV4_SETTINGS =
-            Map.of(Ipv4Conf.ARP_IGNORE, 1, Ipv4Conf.RP_FILTER, 2, Ipv4Conf.PROMOTE_SECONDARIES, 1);
+    private static final Map<Ipv4Conf, Integer> IPV4_SETTINGS = Map.of(
+            Ipv4Conf.ARP_IGNORE,
+            ArpSettings.REPLY_ONLY_FOR_OWN_ADDRESSES,
+            Ipv4Conf.RP_FILTER,
+            RP_FILTER_LOOSE,
+            Ipv4Conf.PROMOTE_SECONDARIES,
+            1);
 
     private final HostServices services;
     private final NetlinkClient netlink;
     private final ArpSettings arp;
     private final VirtualMac virtual;
     private int ifindex;
+
+    /** The parent interface whose ARP settings this macvlan has restricted, or 0 if there is none. */
     private int arpParentIfindex;
+
     private boolean isUp;
     private @Nullable RawSocket socket;
     private @Nullable String fault;
     private @Nullable String configureError;
-    private boolean ipv6;
+    private boolean configuredForIpv6;
 
     /** Creates the object, but not yet the macvlan; see {@link #updateLink}. */
     public VirtualMacLink(HostServices services, VirtualMac virtual) {
@@ -85,7 +94,7 @@ public final class VirtualMacLink {
         Link link = base == null ? null : findOrCreate(base);
         int index = link == null ? 0 : link.index();
         if (index != ifindex) {
-            forget();
+            resetState();
         }
         if (base == null || link == null) {
             return;
@@ -97,7 +106,9 @@ public final class VirtualMacLink {
             configure(spec);
             // A killed agent may have left the macvlan up. It is brought up again when the instance becomes MASTER.
             bringDown();
-        } else if (configureError != null || ipv6 != hasFamily(spec, IpFamily.IPV6) || hasStrictReversePathFilter()) {
+        } else if (configureError != null
+                || configuredForIpv6 != hasFamily(spec, IpFamily.IPV6)
+                || hasStrictReversePathFilter()) {
             configure(spec);
         }
     }
@@ -108,8 +119,9 @@ public final class VirtualMacLink {
      */
     private boolean hasStrictReversePathFilter() {
         try {
-            return !Files.readString(IPV4.resolve(virtual.interfaceName()).resolve("rp_filter"))
-                    .startsWith("2");
+            return !Files.readString(
+                            IPV4_SYSCTLS.resolve(virtual.interfaceName()).resolve("rp_filter"))
+                    .startsWith(Integer.toString(RP_FILTER_LOOSE));
         } catch (IOException e) {
             return false;
         }
@@ -174,17 +186,19 @@ public final class VirtualMacLink {
 
     /** Stops the parent interface from answering ARP requests for the addresses on the macvlan. */
     private void restrictParentArp(Link link, Link base, InstanceSpec spec) {
-        int before = arpParentIfindex;
+        int previousParent = arpParentIfindex;
         arpParentIfindex = hasFamily(spec, IpFamily.IPV4) ? base.index() : 0;
-        if (before != 0 && before != arpParentIfindex) {
-            arp.release(before);
+        boolean hasNewParent = arpParentIfindex != 0 && arpParentIfindex != previousParent;
+        if (previousParent != 0 && previousParent != arpParentIfindex) {
+            arp.release(previousParent);
         }
-        if (arpParentIfindex != 0 && arpParentIfindex != before) {
+        if (hasNewParent) {
+            // If an earlier agent has changed the settings, only its alias still has the original values.
             alias(link).flatMap(VirtualMacAlias::before).ifPresent(original -> arp.inherit(arpParentIfindex, original));
         }
         // Save the old settings first, in case this process is killed after the change.
         writeAlias(link, base, spec);
-        if (arpParentIfindex != 0 && arpParentIfindex != before) {
+        if (hasNewParent) {
             arp.acquire(arpParentIfindex, base.name());
         }
     }
@@ -210,11 +224,11 @@ public final class VirtualMacLink {
             configureError =
                     "cannot configure the virtual MAC " + virtual.interfaceName() + ": " + netlink.describe(result);
         }
-        ipv6 = hasFamily(spec, IpFamily.IPV6);
-        if (ipv6) {
+        configuredForIpv6 = hasFamily(spec, IpFamily.IPV6);
+        if (configuredForIpv6) {
             enableIpv6();
         } else {
-            writeIpv6("disable_ipv6", 1);
+            writeIpv6Sysctl("disable_ipv6", 1);
         }
         if (virtual.transmit() == VirtualMac.Transmit.VIRTUAL && socket == null) {
             try {
@@ -230,17 +244,17 @@ public final class VirtualMacLink {
      */
     private void enableIpv6() {
         int result = netlink.setNoGeneratedAddress(ifindex);
-        boolean enabled = writeIpv6("disable_ipv6", 0);
+        boolean enabled = writeIpv6Sysctl("disable_ipv6", 0);
         if (result < 0 || !enabled) {
             configureError = "cannot enable IPv6 on the virtual MAC " + virtual.interfaceName()
                     + (result < 0 ? ": " + netlink.describe(result) : "");
         }
-        writeIpv6("accept_ra", 0);
-        writeIpv6("autoconf", 0);
+        writeIpv6Sysctl("accept_ra", 0);
+        writeIpv6Sysctl("autoconf", 0);
     }
 
-    private boolean writeIpv6(String setting, int value) {
-        Path file = IPV6.resolve(virtual.interfaceName()).resolve(setting);
+    private boolean writeIpv6Sysctl(String setting, int value) {
+        Path file = IPV6_SYSCTLS.resolve(virtual.interfaceName()).resolve(setting);
         String wanted = Integer.toString(value);
         try {
             if (Files.readString(file).strip().equals(wanted)) {
@@ -267,13 +281,13 @@ public final class VirtualMacLink {
      * @return 0, or -errno
      */
     public int bringUp() {
-        return isUp || ifindex == 0 ? 0 : setUp(true);
+        return isUp || ifindex == 0 ? 0 : setUp(/* up= */ true);
     }
 
     /** Brings the macvlan down. */
     public void bringDown() {
         if (isUp && ifindex != 0) {
-            setUp(false);
+            setUp(/* up= */ false);
         }
     }
 
@@ -298,10 +312,10 @@ public final class VirtualMacLink {
             netlink.removeLink(ifindex);
             services.network().accept(new NetlinkMessage.LinkGone(ifindex));
         }
-        forget();
+        resetState();
     }
 
-    private void forget() {
+    private void resetState() {
         if (socket != null) {
             socket.close();
             socket = null;

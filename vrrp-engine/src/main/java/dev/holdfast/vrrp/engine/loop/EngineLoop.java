@@ -128,7 +128,8 @@ public final class EngineLoop implements DescriptorWatcher, Timers {
     public CompletableFuture<Void> shutdown() {
         stopped = true;
         CompletableFuture<Void> done = new CompletableFuture<>();
-        loop.shutdownGracefully(0, SHUTDOWN_TIMEOUT_SECONDS, TimeUnit.SECONDS).addListener(f -> done.complete(null));
+        loop.shutdownGracefully(/* quietPeriod= */ 0, SHUTDOWN_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                .addListener(f -> done.complete(null));
         return done;
     }
 
@@ -188,7 +189,9 @@ public final class EngineLoop implements DescriptorWatcher, Timers {
     private final class ScheduledTimer implements Timer {
         private final LongSupplier deadline;
         private final LongConsumer action;
+        /** The Netty task that calls {@link #fire}. It stays set while it runs, unless the timer is canceled. */
         private @Nullable Future<?> scheduled;
+
         private long scheduledAtNanos = Long.MAX_VALUE;
         private long notBeforeNanos = Long.MIN_VALUE;
 
@@ -199,13 +202,13 @@ public final class EngineLoop implements DescriptorWatcher, Timers {
 
         @Override
         public void update() {
-            long at = Math.max(deadline.getAsLong(), notBeforeNanos);
+            long dueAtNanos = Math.max(deadline.getAsLong(), notBeforeNanos);
             // A postponed deadline needs no new task, because fire() checks the deadline again.
-            if (at < scheduledAtNanos && !timersStopped) {
+            if (dueAtNanos < scheduledAtNanos && !timersStopped) {
                 cancel();
                 long now = now();
-                scheduled = loop.schedule(this::fire, Math.max(at, now) - now, TimeUnit.NANOSECONDS);
-                scheduledAtNanos = at;
+                scheduled = loop.schedule(this::fire, Math.max(dueAtNanos, now) - now, TimeUnit.NANOSECONDS);
+                scheduledAtNanos = dueAtNanos;
             }
         }
 
@@ -222,7 +225,8 @@ public final class EngineLoop implements DescriptorWatcher, Timers {
             long now = now();
             if (deadline.getAsLong() <= now && !timersStopped) {
                 runHandler(() -> action.accept(now));
-                notBeforeNanos = deadline.getAsLong() <= now ? now + OVERDUE_RETRY_NANOS : Long.MIN_VALUE;
+                boolean stillOverdue = deadline.getAsLong() <= now;
+                notBeforeNanos = stillOverdue ? now + OVERDUE_RETRY_NANOS : Long.MIN_VALUE;
             }
             // Unless the action has canceled this timer, schedule its next deadline.
             if (scheduled != null) {

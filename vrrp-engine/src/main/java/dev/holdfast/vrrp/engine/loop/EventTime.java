@@ -15,13 +15,13 @@ public final class EventTime {
 
     private final InstantSource wall;
     private final LongSupplier monotonic;
-    private final long nanos;
+    private final long eventNanos;
     private Instant reported;
 
     EventTime(InstantSource wall, LongSupplier monotonic) {
         this.wall = wall;
         this.monotonic = monotonic;
-        this.nanos = monotonic.getAsLong();
+        this.eventNanos = monotonic.getAsLong();
         this.reported = wall.instant();
     }
 
@@ -32,7 +32,7 @@ public final class EventTime {
 
     /** Returns the event's time according to the current setting of the wall clock. */
     public Instant onWallClock() {
-        Instant exact = wall.instant().minusNanos(monotonic.getAsLong() - nanos);
+        Instant exact = wall.instant().minusNanos(monotonic.getAsLong() - eventNanos);
         // Not Duration.abs(): it initializes BigDecimal, which stalled the event loop for up to 70 ms.
         if (Math.abs(Duration.between(reported, exact).toMillis()) >= MIN_CLOCK_STEP.toMillis()) {
             reported = exact;

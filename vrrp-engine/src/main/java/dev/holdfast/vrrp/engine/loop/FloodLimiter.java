@@ -9,13 +9,13 @@ public final class FloodLimiter {
     public static final int MAX_PER_SECOND = 4096;
 
     static final long BLOCK_NANOS = 2_000_000_000L;
-    private static final long SECOND = 1_000_000_000L;
+    private static final long WINDOW_NANOS = 1_000_000_000L;
 
     private final Timers.Timer unblockTimer;
     private final Runnable block;
     private final Runnable unblock;
-    private long secondEnds = Long.MIN_VALUE;
-    private int count;
+    private long windowEndsAtNanos = Long.MIN_VALUE;
+    private int packetsInWindow;
     private long unblockAtNanos = Long.MAX_VALUE;
 
     /**
@@ -30,13 +30,14 @@ public final class FloodLimiter {
 
     /** Counts one packet towards the limit. */
     public void countPacket(long now) {
-        if (now >= secondEnds) {
-            secondEnds = now + SECOND;
-            count = 0;
+        if (now >= windowEndsAtNanos) {
+            windowEndsAtNanos = now + WINDOW_NANOS;
+            packetsInWindow = 0;
         }
-        if (++count > MAX_PER_SECOND) {
-            count = 0;
-            if (unblockAtNanos == Long.MAX_VALUE) {
+        if (++packetsInWindow > MAX_PER_SECOND) {
+            packetsInWindow = 0;
+            boolean isBlocked = unblockAtNanos != Long.MAX_VALUE;
+            if (!isBlocked) {
                 unblockAtNanos = now + BLOCK_NANOS;
                 unblockTimer.update();
             }
@@ -46,7 +47,7 @@ public final class FloodLimiter {
 
     private void endBlock(long now) {
         unblockAtNanos = Long.MAX_VALUE;
-        secondEnds = now;
+        windowEndsAtNanos = now;
         unblock.run();
     }
 }

@@ -24,19 +24,20 @@ public final class AddressClaimDispatcher {
     private final String interfaceName;
     private final List<ClaimReceiver> instances = new ArrayList<>();
     private final List<FamilyListener> listeners;
-    private boolean changed;
+    private boolean filtersOutdated;
     private @Nullable String lastError;
     private int ifindex;
 
     /** The listener for one address family. */
     private final class FamilyListener {
         private final IpFamily family;
-        private @Nullable AddressClaimSocket listener;
+        private @Nullable AddressClaimSocket socket;
         private DescriptorWatcher.@Nullable Watch watch;
         private final FloodLimiter floodLimiter;
 
         FamilyListener(IpFamily family) {
             this.family = family;
+            // During a flood, a filter without addresses makes the kernel drop every packet.
             this.floodLimiter =
                     new FloodLimiter(services.timers(), () -> listenFor(List.of()), () -> listenFor(addresses()));
         }
@@ -52,22 +53,23 @@ public final class AddressClaimDispatcher {
 
         /** Updates the socket's filter. If that fails, the old filter remains until the next retry. */
         private void listenFor(List<IpAddress> addresses) {
-            AddressClaimSocket open = listener;
+            AddressClaimSocket open = socket;
             if (open != null) {
                 try {
                     open.listenFor(addresses);
                 } catch (SystemCallException e) {
-                    changed = true;
+                    filtersOutdated = true;
                 }
             }
         }
 
+        /** Opens the socket once there is an address to watch, and updates its filter. */
         void listen() {
             List<IpAddress> addresses = addresses();
-            AddressClaimSocket open = listener;
+            AddressClaimSocket open = socket;
             if (open == null && !addresses.isEmpty()) {
                 open = AddressClaimSocket.open(services.libc(), family, ifindex);
-                listener = open;
+                socket = open;
                 watch = services.watches().watch(open.fd(), this::drain);
             }
             if (open != null) {
@@ -76,7 +78,7 @@ public final class AddressClaimDispatcher {
         }
 
         private void drain() {
-            AddressClaimSocket open = listener;
+            AddressClaimSocket open = socket;
             if (open != null) {
                 long now = EngineLoop.now();
                 open.drain(claim -> {
@@ -91,9 +93,9 @@ public final class AddressClaimDispatcher {
                 watch.end();
                 watch = null;
             }
-            if (listener != null) {
-                listener.close();
-                listener = null;
+            if (socket != null) {
+                socket.close();
+                socket = null;
             }
         }
     }
@@ -108,18 +110,18 @@ public final class AddressClaimDispatcher {
     /** Adds an instance whose addresses are watched. */
     public void attach(ClaimReceiver instance) {
         instances.add(instance);
-        changed = true;
+        filtersOutdated = true;
     }
 
     /** Removes an instance. */
     public void detach(ClaimReceiver instance) {
         instances.remove(instance);
-        changed = true;
+        filtersOutdated = true;
     }
 
     /** Notes that the addresses of an instance changed. */
     public void addressesChanged() {
-        changed = true;
+        filtersOutdated = true;
     }
 
     /**
@@ -131,15 +133,15 @@ public final class AddressClaimDispatcher {
         if (index != ifindex) {
             close();
             ifindex = index;
-            changed = true;
+            filtersOutdated = true;
             lastError = null;
         }
-        if (ifindex == 0 || !changed) {
+        if (ifindex == 0 || !filtersOutdated) {
             return;
         }
         try {
             listeners.forEach(FamilyListener::listen);
-            changed = false;
+            filtersOutdated = false;
             lastError = null;
         } catch (SystemCallException e) {
             // Retry, but report only once.

@@ -21,7 +21,7 @@ import java.util.function.Consumer;
 public abstract sealed class AddressClaimSocket implements AutoCloseable
         permits ArpListener, NeighborAdvertisementListener {
     /** The maximum number of packets to read at a time, so that a flood cannot delay the timers. */
-    private static final int BATCH = 64;
+    private static final int MAX_PACKETS_PER_DRAIN = 64;
 
     final Libc libc;
     final int fd;
@@ -60,9 +60,9 @@ public abstract sealed class AddressClaimSocket implements AutoCloseable
         return fd;
     }
 
-    /** Passes the queued claims to the consumer, up to {@value #BATCH}. */
+    /** Passes the queued claims to the consumer, up to {@value #MAX_PACKETS_PER_DRAIN}. */
     public final void drain(Consumer<AddressClaim> out) {
-        for (int i = 0; i < BATCH; i++) {
+        for (int i = 0; i < MAX_PACKETS_PER_DRAIN; i++) {
             long received = libc.recv(fd, buffer, 0);
             if (received < 0) {
                 if (Errno.EAGAIN.is(received)) {

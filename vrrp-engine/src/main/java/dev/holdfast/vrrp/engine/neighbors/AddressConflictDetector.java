@@ -33,6 +33,7 @@ final class AddressConflictDetector {
     /** The maximum number of hosts reported per conflict, as a limit against forged MACs. */
     private static final int MAX_REPORTS = 8;
 
+    /** The claims to one VIP since the last pause of {@link #QUIET_NANOS}. */
     private static final class Claims {
         private final long firstNanos;
         private final EventTime since = EventTime.now();
@@ -49,7 +50,7 @@ final class AddressConflictDetector {
     }
 
     private final Map<IpAddress, Claims> claims = new HashMap<>();
-    private long count;
+    private long totalConflicts;
 
     /**
      * Records another host's claim to a VIP.
@@ -69,13 +70,14 @@ final class AddressConflictDetector {
         known.lastNanos = now;
         boolean macChanged = known.mac != mac;
         known.mac = mac;
-        boolean lasts = now - known.firstNanos > Math.max(SETTLING_ADVERTISEMENTS * intervalNanos, SETTLING_NANOS);
-        if (!lasts || (known.conflict != null && !macChanged)) {
+        boolean outlastsElection =
+                now - known.firstNanos > Math.max(SETTLING_ADVERTISEMENTS * intervalNanos, SETTLING_NANOS);
+        if (!outlastsElection || (known.conflict != null && !macChanged)) {
             return null;
         }
         VipConflict conflict = new VipConflict(address, macText, known.since.onWallClock());
         known.conflict = conflict;
-        count++;
+        totalConflicts++;
         known.reports++;
         return known.reports <= MAX_REPORTS ? conflict : null;
     }
@@ -98,22 +100,22 @@ final class AddressConflictDetector {
 
     /** Removes and returns the conflicts that have ended. */
     List<VipConflict> ended(long now) {
-        List<VipConflict> over = new ArrayList<>();
+        List<VipConflict> ended = new ArrayList<>();
         claims.values().removeIf(known -> {
             boolean quiet = now - known.lastNanos > QUIET_NANOS;
             if (quiet && known.conflict != null) {
-                over.add(known.conflict);
+                ended.add(known.conflict);
             }
             return quiet;
         });
-        return over;
+        return ended;
     }
 
     /** Forgets all claims when the instance leaves MASTER, and returns the conflicts that end. */
     List<VipConflict> leave() {
-        List<VipConflict> over = current();
+        List<VipConflict> ended = current();
         claims.clear();
-        return over;
+        return ended;
     }
 
     /** Returns the current conflicts. */
@@ -130,6 +132,6 @@ final class AddressConflictDetector {
 
     /** Returns the total number of conflicts. */
     long count() {
-        return count;
+        return totalConflicts;
     }
 }

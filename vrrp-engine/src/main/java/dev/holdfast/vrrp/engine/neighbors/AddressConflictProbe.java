@@ -35,8 +35,8 @@ public final class AddressConflictProbe {
     /** Stops probing and ends all conflicts. */
     public void stop(InstanceSpec spec) {
         probeAtNanos = Long.MAX_VALUE;
-        for (VipConflict over : detector.leave()) {
-            services.listener().vipConflictEnded(spec, over);
+        for (VipConflict conflict : detector.leave()) {
+            services.listener().vipConflictEnded(spec, conflict);
         }
     }
 
@@ -48,25 +48,29 @@ public final class AddressConflictProbe {
     public boolean probe(long now, InstanceSpec spec, List<VipAddress> addresses) {
         probeAtNanos = now + AddressConflictDetector.PROBE_NANOS;
         List<VipConflict> ended = detector.ended(now);
-        for (VipConflict over : ended) {
-            services.listener().vipConflictEnded(spec, over);
+        for (VipConflict conflict : ended) {
+            services.listener().vipConflictEnded(spec, conflict);
         }
         // Ignore send errors: another probe follows, and a link that is down is reported elsewhere.
         for (VipAddress vip : addresses) {
             Link link = services.network().link(spec.conflictDeviceOf(vip));
             if (link != null && link.mac() != 0) {
-                switch (vip.address().family()) {
-                    case IPV4 -> services.neighborSocket().probe(link.index(), link.macBytes(), vip.address());
-                    case IPV6 -> {
-                        IpAddress linkLocal = linkLocal(link);
-                        if (linkLocal != null) {
-                            services.neighborSocket().solicit(link.index(), link.macBytes(), linkLocal, vip.address());
-                        }
-                    }
-                }
+                sendProbe(link, vip.address());
             }
         }
         return !ended.isEmpty();
+    }
+
+    private void sendProbe(Link link, IpAddress vip) {
+        switch (vip.family()) {
+            case IPV4 -> services.neighborSocket().probe(link.index(), link.macBytes(), vip);
+            case IPV6 -> {
+                IpAddress linkLocal = linkLocal(link);
+                if (linkLocal != null) {
+                    services.neighborSocket().solicit(link.index(), link.macBytes(), linkLocal, vip);
+                }
+            }
+        }
     }
 
     /**
@@ -93,18 +97,18 @@ public final class AddressConflictProbe {
      */
     public boolean claimReceived(long now, InstanceSpec spec, AddressClaim claim) {
         IpAddress address = claim.address();
-        boolean first = !detector.isClaimed(now, address);
+        boolean isFirstClaim = !detector.isClaimed(now, address);
         @Nullable
-        VipConflict found = detector.claimed(
+        VipConflict newConflict = detector.claimed(
                 now,
                 address,
                 claim.mac(),
                 claim.macText(),
                 spec.advertisementInterval().toNanos());
-        if (found != null) {
-            services.listener().vipConflict(spec, found);
+        if (newConflict != null) {
+            services.listener().vipConflict(spec, newConflict);
         }
-        return first;
+        return isFirstClaim;
     }
 
     /** Returns whether there is a conflict in which the other host has answered the last probe. */

@@ -42,6 +42,10 @@ public final class AnnounceRateLimiter {
         private final ArrayDeque<Announcement> repetitions = new ArrayDeque<>();
         private long freeAtNanos = Long.MIN_VALUE;
 
+        ArrayDeque<Announcement> waiting(boolean isInitial) {
+            return isInitial ? initial : repetitions;
+        }
+
         boolean isEmpty() {
             return initial.isEmpty() && repetitions.isEmpty();
         }
@@ -79,11 +83,11 @@ public final class AnnounceRateLimiter {
     void announce(long now, boolean initial, String interfaceName, Announcement announcement) {
         InterfaceQueue queue = queues.computeIfAbsent(
                 new QueueKey(interfaceName, announcement.vip().address().family()), _ -> new InterfaceQueue());
-        boolean first = initial ? queue.initial.isEmpty() : queue.isEmpty();
-        if (first && queue.freeAtNanos <= now && tokens.readyNanos() <= now) {
-            sent(now, queue, announcement, announcement.sender().send(announcement.vip()));
+        boolean isNextInLine = initial ? queue.initial.isEmpty() : queue.isEmpty();
+        if (isNextInLine && queue.freeAtNanos <= now && tokens.readyNanos() <= now) {
+            recordSent(now, queue, announcement, announcement.sender().send(announcement.vip()));
         } else {
-            (initial ? queue.initial : queue.repetitions).add(announcement);
+            queue.waiting(initial).add(announcement);
             timer.update();
         }
     }
@@ -99,7 +103,7 @@ public final class AnnounceRateLimiter {
         return reservedAt;
     }
 
-    private void sent(long now, InterfaceQueue queue, Announcement announcement, int frames) {
+    private void recordSent(long now, InterfaceQueue queue, Announcement announcement, int frames) {
         if (frames > 0) {
             tokens.spend(now, frames);
             queue.freeAtNanos = now + announcement.intervalNanos();
@@ -125,33 +129,33 @@ public final class AnnounceRateLimiter {
     }
 
     private long deadlineNanos() {
-        long free = Long.MAX_VALUE;
+        long earliestFreeAt = Long.MAX_VALUE;
         for (InterfaceQueue queue : queues.values()) {
             if (!queue.isEmpty()) {
-                free = Math.min(free, queue.freeAtNanos);
+                earliestFreeAt = Math.min(earliestFreeAt, queue.freeAtNanos);
             }
         }
-        return free == Long.MAX_VALUE ? free : Math.max(free, tokens.readyNanos());
+        return earliestFreeAt == Long.MAX_VALUE ? earliestFreeAt : Math.max(earliestFreeAt, tokens.readyNanos());
     }
 
     private void sendDue(long now) {
         while (tokens.readyNanos() <= now) {
-            InterfaceQueue queue = next(now, true);
+            InterfaceQueue queue = findReadyQueue(now, /* initial= */ true);
             boolean initial = queue != null;
             if (queue == null) {
-                queue = next(now, false);
+                queue = findReadyQueue(now, /* initial= */ false);
             }
             if (queue == null) {
                 return;
             }
-            Announcement waiting = (initial ? queue.initial : queue.repetitions).remove();
-            sent(now, queue, waiting, waiting.sender().sendQueued(waiting.vip()));
+            Announcement waiting = queue.waiting(initial).remove();
+            recordSent(now, queue, waiting, waiting.sender().sendQueued(waiting.vip()));
         }
     }
 
-    private @Nullable InterfaceQueue next(long now, boolean initial) {
+    private @Nullable InterfaceQueue findReadyQueue(long now, boolean initial) {
         for (InterfaceQueue queue : queues.values()) {
-            if (queue.freeAtNanos <= now && !(initial ? queue.initial : queue.repetitions).isEmpty()) {
+            if (queue.freeAtNanos <= now && !queue.waiting(initial).isEmpty()) {
                 return queue;
             }
         }
@@ -168,9 +172,9 @@ public final class AnnounceRateLimiter {
 
         private static final long SECOND = 1_000_000_000;
 
-        private long frameNanos;
+        private long refillNanosPerFrame;
 
-        /** When the bucket will be full again. */
+        /** When the bucket will be full again. It starts far in the past, with room to subtract without overflow. */
         private long spentUntilNanos = Long.MIN_VALUE / 2;
 
         /**
@@ -191,17 +195,17 @@ public final class AnnounceRateLimiter {
                 throw new IllegalArgumentException("announcements per second must be " + MIN_PER_SECOND + ".."
                         + MAX_PER_SECOND + ", not " + perSecond);
             }
-            frameNanos = 2 * SECOND / perSecond;
+            refillNanosPerFrame = 2 * SECOND / perSecond;
         }
 
         /** Returns the earliest time at which {@link #MAX_FRAMES_PER_ANNOUNCEMENT} frames may be sent. */
         long readyNanos() {
-            return spentUntilNanos + MAX_FRAMES_PER_ANNOUNCEMENT * frameNanos - SECOND;
+            return spentUntilNanos + MAX_FRAMES_PER_ANNOUNCEMENT * refillNanosPerFrame - SECOND;
         }
 
         /** Takes tokens for sent frames. */
         void spend(long now, int frames) {
-            spentUntilNanos = Math.max(spentUntilNanos, now) + frames * frameNanos;
+            spentUntilNanos = Math.max(spentUntilNanos, now) + frames * refillNanosPerFrame;
         }
     }
 }

@@ -64,8 +64,8 @@ public final class AnnounceSchedule {
     }
 
     /** Applies new settings. Bursts that are already scheduled keep their number of announcements. */
-    public void configure(AnnounceSpec changed) {
-        spec = changed;
+    public void configure(AnnounceSpec newSpec) {
+        spec = newSpec;
     }
 
     /** Starts the schedule from the beginning, because VIPs were added. The first announcement is due immediately. */

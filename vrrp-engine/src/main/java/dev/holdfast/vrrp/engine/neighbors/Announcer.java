@@ -38,7 +38,7 @@ public final class Announcer implements AnnounceRateLimiter.Sender {
     private final Owner instance;
     private final AnnounceSchedule schedule;
 
-    /** The time that the rate limiter has assigned to the pending refresh. */
+    /** The time that the rate limiter has assigned to the pending refresh, or {@link Long#MAX_VALUE} for none. */
     private long refreshAtNanos = Long.MAX_VALUE;
 
     /** Creates an announcer with nothing scheduled. */
@@ -101,7 +101,7 @@ public final class Announcer implements AnnounceRateLimiter.Sender {
             refreshAtNanos = Long.MAX_VALUE;
             // During a conflict, a refresh would make the neighbors switch between the two hosts.
             if (!instance.hasConflict() && !services.rateLimiter().hasQueued(this)) {
-                announce(now, false);
+                announce(now, /* initial= */ false);
             }
         }
     }
@@ -124,6 +124,7 @@ public final class Announcer implements AnnounceRateLimiter.Sender {
 
     @Override
     public int sendQueued(VipAddress vip) {
+        // The array carries the result out of the lambda.
         int[] frames = {0};
         instance.runEvent(() -> frames[0] = instance.isMaster() ? send(vip) : 0);
         return frames[0];
@@ -141,7 +142,7 @@ public final class Announcer implements AnnounceRateLimiter.Sender {
             instance.announceFailed(vip, failure);
         }
         return switch (vip.address().family()) {
-            case IPV4 -> 2;
+            case IPV4 -> 2; // A gratuitous ARP is sent as a request and as a reply.
             case IPV6 -> 1;
         };
     }

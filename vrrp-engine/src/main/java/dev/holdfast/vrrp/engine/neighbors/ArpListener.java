@@ -17,20 +17,26 @@ import java.util.stream.LongStream;
 
 /** Receives the ARP frames in which another host claims one of the watched IPv4 addresses. */
 public final class ArpListener extends AddressClaimSocket {
-    private static final byte[] ANY = new byte[6];
+    private static final byte[] ANY_MAC = new byte[6];
     private static final int RECEIVE_BYTES = 128;
 
+    /** The offset of the sender's IPv4 address, from the start of the Ethernet frame. */
     private static final int SENDER_OFFSET = 28;
-    private static final int MAX_ADDRESSES = (Bpf.MAX_INSTRUCTIONS - 2) / 2;
+
+    /** The filter begins with a load and ends with a drop. */
+    private static final int FIXED_INSTRUCTIONS = 2;
+
+    private static final int INSTRUCTIONS_PER_ADDRESS = 2;
+    private static final int MAX_ADDRESSES = (Bpf.MAX_INSTRUCTIONS - FIXED_INSTRUCTIONS) / INSTRUCTIONS_PER_ADDRESS;
 
     /** @throws SystemCallException if a system call fails, in which case nothing is left open */
     public ArpListener(Libc libc, int ifindex) {
         // With protocol 0, the socket receives nothing until it is bound, which happens after the filter is attached.
-        super(libc, Linux.AF_PACKET, 0, RECEIVE_BYTES);
+        super(libc, Linux.AF_PACKET, /* protocol= */ 0, RECEIVE_BYTES);
         try {
             SystemCallException.check("cannot open a packet socket for ARP", fd);
             listenFor(List.of());
-            MemorySegment address = Layouts.sockaddrLl(arena, Linux.ETH_P_ARP, ifindex, ANY);
+            MemorySegment address = Layouts.sockaddrLl(arena, Linux.ETH_P_ARP, ifindex, ANY_MAC);
             SystemCallException.check("cannot bind the packet socket for ARP", libc.bind(fd, address));
         } catch (SystemCallException e) {
             close();

@@ -23,26 +23,30 @@ import java.util.stream.LongStream;
 public final class NeighborAdvertisementListener extends AddressClaimSocket {
     private static final int RECEIVE_BYTES = 256;
 
-    /** The size of struct icmp6_filter, in which a set bit blocks an ICMPv6 type (RFC 3542 section 3.2). */
+    /** The 32-bit words of struct icmp6_filter, in which a set bit blocks an ICMPv6 type (RFC 3542 section 3.2). */
     private static final int FILTER_WORDS = 8;
 
+    private static final int BLOCK_ALL_TYPES = ~0;
     private static final int ADVERTISEMENT_TYPE = 136;
 
-    private static final int TARGET_OFFSET = 8;
-    private static final int HOP_LIMIT_OFFSET = 7;
-    private static final int WORDS = 4;
-    private static final int PER_ADDRESS = 2 * WORDS + 1;
+    private static final int ICMP_TARGET_OFFSET = 8;
+    private static final int IPV6_HOP_LIMIT_OFFSET = 7;
+    private static final int WORDS_PER_ADDRESS = 4;
+    /** A load and a comparison for each word, and the verdict. */
+    private static final int INSTRUCTIONS_PER_ADDRESS = 2 * WORDS_PER_ADDRESS + 1;
+    /** Three for the hop limit, and the final drop. */
     private static final int FIXED_INSTRUCTIONS = 4;
-    private static final int MAX_ADDRESSES = (Bpf.MAX_INSTRUCTIONS - FIXED_INSTRUCTIONS) / PER_ADDRESS;
+
+    private static final int MAX_ADDRESSES = (Bpf.MAX_INSTRUCTIONS - FIXED_INSTRUCTIONS) / INSTRUCTIONS_PER_ADDRESS;
 
     /** @throws SystemCallException if a system call fails, in which case nothing is left open */
     public NeighborAdvertisementListener(Libc libc, int ifindex) {
         super(libc, Linux.AF_INET6, Linux.IPPROTO_ICMPV6, RECEIVE_BYTES);
         try {
             SystemCallException.check("cannot open a raw socket for neighbor advertisements", fd);
-            set("ICMPV6_FILTER", Linux.IPPROTO_ICMPV6, Linux.ICMPV6_FILTER, advertisementsOnlyFilter());
+            setOption("ICMPV6_FILTER", Linux.IPPROTO_ICMPV6, Linux.ICMPV6_FILTER, advertisementsOnlyFilter());
             listenFor(List.of());
-            set(
+            setOption(
                     "SO_BINDTOIFINDEX",
                     Linux.SOL_SOCKET,
                     Linux.SO_BINDTOIFINDEX,
@@ -56,14 +60,14 @@ public final class NeighborAdvertisementListener extends AddressClaimSocket {
     private MemorySegment advertisementsOnlyFilter() {
         MemorySegment filter = arena.allocate(ValueLayout.JAVA_INT, FILTER_WORDS);
         for (int word = 0; word < FILTER_WORDS; word++) {
-            filter.setAtIndex(ValueLayout.JAVA_INT, word, -1);
+            filter.setAtIndex(ValueLayout.JAVA_INT, word, BLOCK_ALL_TYPES);
         }
-        filter.setAtIndex(
-                ValueLayout.JAVA_INT, ADVERTISEMENT_TYPE / Integer.SIZE, ~(1 << ADVERTISEMENT_TYPE % Integer.SIZE));
+        int advertisementBit = 1 << (ADVERTISEMENT_TYPE % Integer.SIZE);
+        filter.setAtIndex(ValueLayout.JAVA_INT, ADVERTISEMENT_TYPE / Integer.SIZE, ~advertisementBit);
         return filter;
     }
 
-    private void set(String option, int level, int name, MemorySegment value) {
+    private void setOption(String option, int level, int name, MemorySegment value) {
         SystemCallException.check(
                 "cannot set " + option + " on the raw socket for neighbor advertisements",
                 libc.setsockopt(fd, level, name, value));
@@ -86,11 +90,11 @@ public final class NeighborAdvertisementListener extends AddressClaimSocket {
             return new long[] {Bpf.PASS};
         }
         LongStream.Builder program = LongStream.builder()
-                .add(Bpf.load(Bpf.LOAD_BYTE, Bpf.NETWORK_HEADER + HOP_LIMIT_OFFSET))
-                .add(Bpf.instruction(Bpf.JUMP_IF_EQUAL, 1, 0, Advertisement.HOP_LIMIT))
+                .add(Bpf.load(Bpf.LOAD_BYTE, Bpf.NETWORK_HEADER + IPV6_HOP_LIMIT_OFFSET))
+                .add(Bpf.instruction(Bpf.JUMP_IF_EQUAL, /* ifTrue= */ 1, /* ifFalse= */ 0, Advertisement.HOP_LIMIT))
                 .add(Bpf.DROP);
         for (IpAddress target : targets) {
-            Bpf.endIfEqual(program, TARGET_OFFSET, target.toBytes(), Bpf.PASS);
+            Bpf.endIfEqual(program, ICMP_TARGET_OFFSET, target.toBytes(), Bpf.PASS);
         }
         return program.add(Bpf.DROP).build().toArray();
     }

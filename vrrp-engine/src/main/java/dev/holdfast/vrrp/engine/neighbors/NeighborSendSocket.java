@@ -22,8 +22,8 @@ public final class NeighborSendSocket implements AutoCloseable {
     private final Libc libc;
     private final int fd;
     private final MemorySegment frame;
-    private final MemorySegment address;
-    private final MemorySegment ipv6Address;
+    private final MemorySegment arpDestination;
+    private final MemorySegment ipv6Destination;
 
     /** @throws SystemCallException if the packet socket cannot be opened, usually because CAP_NET_RAW is missing */
     public NeighborSendSocket(Libc libc, Arena arena) {
@@ -33,8 +33,8 @@ public final class NeighborSendSocket implements AutoCloseable {
         this.fd =
                 SystemCallException.check("cannot open a packet socket for ARP", libc.socket(Linux.AF_PACKET, type, 0));
         this.frame = arena.allocate(NeighborDiscovery.LENGTH, 8);
-        this.address = Layouts.sockaddrLl(arena, Linux.ETH_P_ARP, 0, BROADCAST);
-        this.ipv6Address = Layouts.sockaddrLl(arena, Linux.ETH_P_IPV6, 0, BROADCAST);
+        this.arpDestination = Layouts.sockaddrLl(arena, Linux.ETH_P_ARP, 0, BROADCAST);
+        this.ipv6Destination = Layouts.sockaddrLl(arena, Linux.ETH_P_IPV6, 0, BROADCAST);
     }
 
     /**
@@ -46,10 +46,10 @@ public final class NeighborSendSocket implements AutoCloseable {
      * @return 0, or -errno
      */
     public int announce(int ifindex, byte[] mac, IpAddress vip) {
-        Layouts.setInterface(address, ifindex);
-        long request = send(ArpFrame.gratuitousRequest(mac, vip));
-        long reply = send(ArpFrame.gratuitousReply(mac, vip));
-        return (int) Math.min(0, Math.min(request, reply));
+        Layouts.setInterface(arpDestination, ifindex);
+        int requestResult = send(ArpFrame.gratuitousRequest(mac, vip), arpDestination);
+        int replyResult = send(ArpFrame.gratuitousReply(mac, vip), arpDestination);
+        return Math.min(requestResult, replyResult);
     }
 
     /**
@@ -60,8 +60,8 @@ public final class NeighborSendSocket implements AutoCloseable {
      * @return 0, or -errno
      */
     public int advertise(int ifindex, byte[] mac, IpAddress vip, boolean router) {
-        Layouts.setInterface(ipv6Address, ifindex);
-        return (int) Math.min(0, send(NeighborDiscovery.unsolicitedAdvertisement(mac, vip, router), ipv6Address));
+        Layouts.setInterface(ipv6Destination, ifindex);
+        return send(NeighborDiscovery.unsolicitedAdvertisement(mac, vip, router), ipv6Destination);
     }
 
     /**
@@ -71,8 +71,8 @@ public final class NeighborSendSocket implements AutoCloseable {
      * @return 0, or -errno
      */
     public int solicit(int ifindex, byte[] mac, IpAddress source, IpAddress vip) {
-        Layouts.setInterface(ipv6Address, ifindex);
-        return (int) Math.min(0, send(NeighborDiscovery.solicitation(mac, source, vip), ipv6Address));
+        Layouts.setInterface(ipv6Destination, ifindex);
+        return send(NeighborDiscovery.solicitation(mac, source, vip), ipv6Destination);
     }
 
     /**
@@ -81,18 +81,18 @@ public final class NeighborSendSocket implements AutoCloseable {
      * @return 0, or -errno
      */
     public int probe(int ifindex, byte[] mac, IpAddress vip) {
-        Layouts.setInterface(address, ifindex);
-        return (int) Math.min(0, send(ArpFrame.probe(mac, vip)));
+        Layouts.setInterface(arpDestination, ifindex);
+        return send(ArpFrame.probe(mac, vip), arpDestination);
     }
 
-    private long send(byte[] bytes) {
-        return send(bytes, address);
-    }
-
-    private long send(byte[] bytes, MemorySegment address) {
+    /** Sends a frame, and returns 0 or -errno. */
+    private int send(byte[] bytes, MemorySegment destination) {
         MemorySegment.copy(bytes, 0, frame, ValueLayout.JAVA_BYTE, 0, bytes.length);
-        long sent = libc.sendto(fd, frame, bytes.length, 0, address);
-        return Errno.EINTR.is(sent) ? libc.sendto(fd, frame, bytes.length, 0, address) : sent;
+        long result = libc.sendto(fd, frame, bytes.length, 0, destination);
+        if (Errno.EINTR.is(result)) {
+            result = libc.sendto(fd, frame, bytes.length, 0, destination);
+        }
+        return (int) Math.min(0, result);
     }
 
     @Override
