@@ -10,6 +10,7 @@ import dev.holdfast.swarm.core.gate.Round;
 import dev.holdfast.swarm.core.recovery.Recovery;
 import dev.holdfast.swarm.core.world.ActionHistory;
 import dev.holdfast.swarm.core.world.AddressTracking;
+import dev.holdfast.swarm.core.world.DifferentSwarm;
 import dev.holdfast.swarm.loop.HealListener;
 import java.util.Optional;
 
@@ -51,7 +52,9 @@ record HealEventDispatcher(
         // that this host keeps its VIP.
         if (snapshot.isPresent() && !Recovery.shouldKeepVip(round.world())) {
             latestSnapshot.update(
-                    snapshot.get(), round.world().persistentState().everInSwarm());
+                    snapshot.get(),
+                    round.world().persistentState().everInSwarm(),
+                    DifferentSwarm.shouldYieldVips(round.world()));
         }
     }
 }

@@ -231,8 +231,8 @@ final class StandaloneContainers {
     }
 
     /**
-     * Returns a failed check for each running container that has dropped off an overlay network, and for each service
-     * whose name no longer resolves to its tasks.
+     * Returns a failed check for each running container that has dropped off an overlay network or has a duplicate
+     * address on it, and for each service whose name no longer resolves to its tasks.
      */
     static List<CheckResult> check(DockerApi api) {
         Set<String> networkIds = new LinkedHashSet<>();
@@ -261,16 +261,18 @@ final class StandaloneContainers {
         return List.copyOf(results);
     }
 
-    /** Runs both checks on one network. Only the verbose inspection lists the endpoints that Docker has announced. */
+    /** Runs all checks on one network. Only the verbose inspection lists the endpoints that Docker has announced. */
     private static List<CheckResult> checkNetwork(
             DockerApi api, String networkId, Set<String> containerIds, Set<String> detachedServices) {
         ApiReply<JsonNode> reply = api.get("/networks/" + networkId + "?verbose=true", JsonNode.class);
         if (reply instanceof ApiReply.Ok<JsonNode>(JsonNode network)) {
-            return Stream.concat(
+            return Stream.of(
                             findDroppedOff(network, containerIds).stream(),
+                            findDuplicateAddresses(network, containerIds),
                             findUnboundServices(network, detachedServices)
                                     .filter(check ->
                                             isOnNetwork(api, check.service().orElseThrow(), networkId)))
+                    .flatMap(Function.identity())
                     .toList();
         }
         return List.of(
@@ -295,6 +297,50 @@ final class StandaloneContainers {
                         "container %1$s is disconnected from network %2$s; run docker restart %1$s to reconnect it"
                                 .formatted(text(endpoint.getValue(), "Name"), text(network, "Name"))))
                 .toList();
+    }
+
+    /**
+     * Returns a failed check for each endpoint or service that has the same IP address as one of the containers. One
+     * way to get there is a {@linkplain #hasAttachTimedOut timed-out attachment}.
+     */
+    static Stream<CheckResult> findDuplicateAddresses(JsonNode network, Set<String> containerIds) {
+        return network.path("Containers")
+                .propertyStream()
+                .filter(entry -> text(network, "Driver").equals("overlay") && containerIds.contains(entry.getKey()))
+                .map(Map.Entry::getValue)
+                .filter(endpoint -> !addressOf(endpoint).isEmpty())
+                .flatMap(endpoint -> findOtherOwners(network, endpoint)
+                        .map(other -> CheckResult.ofService(
+                                CheckResult.Kind.ADDRESS,
+                                text(endpoint, "Name"),
+                                false,
+                                "%s and %s both have the IP address %s on network %s"
+                                        .formatted(
+                                                text(endpoint, "Name"),
+                                                other,
+                                                addressOf(endpoint),
+                                                text(network, "Name")))));
+    }
+
+    /** Names the services, and the other local or announced endpoints, that have the endpoint's IP address. */
+    private static Stream<String> findOtherOwners(JsonNode network, JsonNode endpoint) {
+        String address = addressOf(endpoint);
+        Stream<String> services = network.path("Services")
+                .propertyStream()
+                .filter(service -> text(service.getValue(), "VIP").equals(address))
+                .map(service -> "the service " + text(service.getKey()));
+        Stream<String> endpoints = network.findParents("EndpointID").stream()
+                .filter(other -> addressOf(other).equals(address)
+                        && !text(other, "EndpointID").equals(text(endpoint, "EndpointID")))
+                .map(other -> text(other, "Name"));
+        return Stream.concat(services, endpoints).distinct();
+    }
+
+    /** Docker lists the address of a local endpoint with a prefix length, and that of an announced one without. */
+    private static String addressOf(JsonNode endpoint) {
+        return endpoint.has("EndpointIP")
+                ? text(endpoint, "EndpointIP")
+                : text(endpoint, "IPv4Address").replaceFirst("/.*", "");
     }
 
     /**

@@ -15,6 +15,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -96,6 +97,40 @@ class DockerServiceGatewayTest {
         assertThat(StandaloneContainers.findDroppedOff(DockerJson.JSON.readTree(network), Set.of("c1")))
                 .hasSize(dropped)
                 .allMatch(check -> !check.isOk() && check.text().contains("docker restart proxy"));
+    }
+
+    /** The standalone container "solo" and the task of "web" are local, and so are listed twice. */
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            # driver | address of solo | other owner
+            overlay  | 10.0.1.9        |
+            overlay  | 10.0.1.2        | the service shop
+            overlay  | 10.0.1.3        | shop.1.x
+            overlay  | 10.0.1.4        | web.1.y
+            overlay  | 10.0.1.5        | remote
+            overlay  | 10.0.1.6        | net-endpoint
+            macvlan  | 10.0.1.3        |
+            """)
+    void reportsStandaloneContainerWithDuplicateAddress(String driver, String address, @Nullable String other)
+            throws Exception {
+        String network = """
+                {"Name":"net","Driver":"%1$s",
+                 "Containers":{"c1":{"Name":"solo","EndpointID":"e1","IPv4Address":"%2$s/24"},
+                   "c2":{"Name":"web.1.y","EndpointID":"e4","IPv4Address":"10.0.1.4/24"},
+                   "lb-net":{"Name":"net-endpoint","EndpointID":"e6","IPv4Address":"10.0.1.6/24"}},
+                 "Services":{
+                   "":{"VIP":"<nil>","Tasks":[{"Name":"solo","EndpointID":"e1","EndpointIP":"%2$s"},
+                     {"Name":"remote","EndpointID":"e5","EndpointIP":"10.0.1.5"}]},
+                   "shop":{"VIP":"10.0.1.2","Tasks":[{"Name":"shop.1.x","EndpointID":"e3","EndpointIP":"10.0.1.3"}]},
+                   "web":{"VIP":"<nil>","Tasks":[{"Name":"web.1.y","EndpointID":"e4","EndpointIP":"10.0.1.4"}]}}}
+                """.formatted(driver, address);
+        assertThat(StandaloneContainers.findDuplicateAddresses(DockerJson.JSON.readTree(network), Set.of("c1")))
+                .map(CheckResult::text)
+                .containsExactlyElementsOf(
+                        other == null
+                                ? List.of()
+                                : List.of("solo and " + other + " both have the IP address " + address
+                                        + " on network net"));
     }
 
     /**

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.holdfast.swarm.InMemoryStateDirectory;
 import dev.holdfast.swarm.SwarmFixtures;
 import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.CheckResult;
 import dev.holdfast.swarm.core.cluster.DataLocation;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.SwarmService;
@@ -13,6 +14,7 @@ import dev.holdfast.swarm.core.services.ServiceHealth;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.Query;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -46,9 +48,9 @@ class ServiceChecksTest {
 
     /** Counts the service checks from now on, by means of a gateway method that each check calls exactly once. */
     private void startCountingChecks() {
-        fixture.stubs.put("checkStandaloneContainers", _ -> {
+        fixture.stubs.put("listLoadBalancers", _ -> {
             checkCount++;
-            return List.of();
+            return new ApiReply.Ok<>(List.of());
         });
     }
 
@@ -96,6 +98,35 @@ class ServiceChecksTest {
 
         ServiceHealth health = ServiceHealth.of(fixture.reconciler.world()).orElseThrow();
         assertThat(health.text()).contains("docker unpause " + CONTAINER_ID);
+    }
+
+    private void stubGossipPeers(String... addresses) {
+        fixture.stubs.put("listGossipPeers", _ -> new ApiReply.Ok<>(Set.of(addresses)));
+    }
+
+    @Test
+    void noticesBlockedGossipPortAndItsRepairWithin35Seconds() {
+        Endpoint gossipPort = new Endpoint("10.0.0.2", Endpoint.GOSSIP_PORT);
+        stubGossipPeers("10.0.0.1", "10.0.0.2");
+        assertThat(healthAfterSeconds(600)).isEqualTo("1 healthy");
+
+        fixture.reachableEndpoints.remove(gossipPort);
+        stubGossipPeers("10.0.0.1");
+        assertThat(healthAfterSeconds(35))
+                .isEqualTo("the overlay network of host2 does not answer;"
+                        + " the host or its Docker is down, or port 7946 is blocked");
+
+        fixture.reachableEndpoints.add(gossipPort);
+        stubGossipPeers("10.0.0.1", "10.0.0.2");
+        assertThat(healthAfterSeconds(35)).isEqualTo("1 healthy");
+    }
+
+    @Test
+    void noticesFaultOfStandaloneContainerWithin35Seconds() {
+        CheckResult fault = CheckResult.ofService(CheckResult.Kind.CONTAINER, "solo", false, "solo is broken");
+        fixture.stubs.put("checkStandaloneContainers", _ -> List.of(fault));
+        fixture.reconciler.submit(new Observation.DockerEvent(Query.EventType.CONTAINER, fixture.clock.timestamp()));
+        assertThat(healthAfterSeconds(35)).isEqualTo("solo is broken");
     }
 
     private void publish(String protocol) {

@@ -20,12 +20,14 @@ public final class LatestSwarmSnapshot {
      * The result of one poll of the local Docker daemon, with the context needed to evaluate it.
      *
      * @param beforeFirstSwarm whether this host has never been in a Swarm
+     * @param inDifferentSwarm whether the other hosts have a working Swarm, and this host is in a different one
      * @param othersLeadOrCanHeal whether another agent sees a Swarm leader, or is MASTER and able to recover the Swarm
      * @param shouldNotPreempt whether this host, while it sees no leader, should leave the VIP to another MASTER
      */
     record Poll(
             SwarmSnapshot snapshot,
             boolean beforeFirstSwarm,
+            boolean inDifferentSwarm,
             BooleanSupplier othersLeadOrCanHeal,
             BooleanSupplier shouldNotPreempt) {}
 
@@ -39,9 +41,10 @@ public final class LatestSwarmSnapshot {
      * Records a new snapshot. Never blocks for long.
      *
      * @param everInSwarm whether this host was ever seen in a Swarm
+     * @param inDifferentSwarm see {@link Poll}
      */
-    public synchronized void update(SwarmSnapshot snapshot, boolean everInSwarm) {
-        Poll poll = new Poll(snapshot, !everInSwarm, othersLeadOrCanHeal, shouldNotPreempt);
+    public synchronized void update(SwarmSnapshot snapshot, boolean everInSwarm, boolean inDifferentSwarm) {
+        Poll poll = new Poll(snapshot, !everInSwarm, inDifferentSwarm, othersLeadOrCanHeal, shouldNotPreempt);
         if (!poll.equals(latest)) {
             latest = poll;
             notifyAll();

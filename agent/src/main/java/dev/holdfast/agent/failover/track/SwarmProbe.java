@@ -130,6 +130,9 @@ final class SwarmProbe implements Probe {
             // The host may be used for VRRP alone, so Docker is ignored until it first joins a Swarm.
             return healthy("ignored until this host joins a Swarm");
         }
+        if (poll.inDifferentSwarm()) {
+            return unhealthy("this host is in a different Swarm");
+        }
         return switch (snapshot.state()) {
             case STARTING, ELECTING -> Optional.empty();
             case DOCKER_DOWN -> {

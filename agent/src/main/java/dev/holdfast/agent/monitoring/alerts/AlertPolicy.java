@@ -6,6 +6,7 @@ import dev.holdfast.agent.monitoring.history.DeliveryReceipt.Alert;
 import dev.holdfast.agent.monitoring.history.Event;
 import dev.holdfast.agent.monitoring.problems.Problem;
 import dev.holdfast.agent.monitoring.problems.Problems;
+import dev.holdfast.agent.monitoring.problems.Transition;
 import dev.holdfast.agent.monitoring.status.AlertStatus;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
 import dev.holdfast.agent.monitoring.status.HostReport;
@@ -32,7 +33,7 @@ import java.util.stream.Stream;
  * replicated {@link DeliveryReceipt}s, and {@link #evaluate} compares those with the tracker's {@link Problems}:
  *
  * <ul>
- *   <li>An error with a new cause, and a notice (a one-off announcement), are sent at once.
+ *   <li>An error with a new cause, a lost quorum, and a notice (a one-off announcement), are sent at once.
  *   <li>A warning, a new effect of a known cause, and a completed recovery wait until no other problem of their group
  *       is pending, so that one notification can cover them all.
  *   <li>An alert is resolved once its problem has been confirmed gone for a minute. It only waits for the alerts of its
@@ -63,9 +64,9 @@ final class AlertPolicy {
 
     /**
      * How long an alert about losing most managers may wait for the decision on a forced recovery, so that one
-     * notification covers both.
+     * notification covers both. It still goes out within a minute of the loss.
      */
-    private static final Duration DECISION_WAIT = Duration.ofSeconds(64);
+    private static final Duration DECISION_WAIT = Duration.ofSeconds(34);
 
     /** How long Docker may need to reconnect once the network is back. */
     private static final Duration REJOIN_TIME = Duration.ofMinutes(2);
@@ -331,7 +332,8 @@ final class AlertPolicy {
     }
 
     private static boolean isUrgent(Problem problem) {
-        return problem.finding().needsCriticalAlert() && !problem.isEffect();
+        return problem.finding().needsCriticalAlert()
+                && (!problem.isEffect() || Transition.isLostQuorum(problem.finding()));
     }
 
     static boolean isRecovery(Event notice) {

@@ -60,6 +60,15 @@ public final class ProblemTracker {
     /** Long enough for Swarm to replace a task with the default restart delay, even on a busy host. */
     private static final Duration SHORT_DELAY = Duration.ofSeconds(14);
 
+    /**
+     * How long a Swarm with too few running managers may be without a leader. Otherwise {@link #ERROR_DELAY} applies,
+     * which leaves time for an election.
+     */
+    private static final Duration QUORUM_DELAY = Duration.ofSeconds(24);
+
+    /** How long a lost quorum must have been reported in any case. A Swarm's only manager reports one as it starts. */
+    private static final Duration QUORUM_CONFIRMATION = Duration.ofSeconds(9);
+
     /** The delay for warnings, and for errors that concern a host whose state has changed within this time. */
     private static final Duration LONG_DELAY = Duration.ofMinutes(2);
 
@@ -97,6 +106,12 @@ public final class ProblemTracker {
 
     private Optional<Timestamp> startedAt = Optional.empty();
     private Optional<Timestamp> steppedAt = Optional.empty();
+
+    /** When a report last showed a leader, or a recovery that restarts the leader on purpose. */
+    private Optional<Timestamp> leaderSeenAt = Optional.empty();
+
+    /** Whether the quorum has been lost for too long to be planned work. */
+    private boolean quorumOverdue;
 
     /** Resumes the problems that were firing before a restart, so that they neither start again nor end unnoticed. */
     public void resume(List<Finding> open, Timestamp now) {
@@ -143,6 +158,7 @@ public final class ProblemTracker {
         startedAt = startedAt.or(() -> steppedAt);
         Presence presence = report.presence();
         hostChanges.update(report, now);
+        trackQuorum(report, now);
         Map<String, Problem> reported = new LinkedHashMap<>();
         for (Finding cause : report.problems()) {
             // If several findings map to the same problem, the first one wins, so list the visible ones first.
@@ -176,6 +192,21 @@ public final class ProblemTracker {
                 .map(Problem::id)
                 .collect(Collectors.toSet()));
         return transitions;
+    }
+
+    /**
+     * Times a lost quorum from the last sight of a leader, because Docker needs up to half a minute to report the loss.
+     * Until there has been a leader, as after a power failure, only the usual delays apply.
+     */
+    private void trackQuorum(ClusterReport report, Timestamp now) {
+        Presence presence = report.presence();
+        if (presence.hasLeader() || report.has(FindingCode.RECOVERY_IN_PROGRESS)) {
+            leaderSeenAt = Optional.of(now);
+        }
+        Duration delay = presence.isMajorityMissing() ? QUORUM_DELAY : ERROR_DELAY;
+        boolean confirmed = problems.values().stream()
+ .anyMatch(problem -> Transition.isLostQuorum(problem.finding()) && problem.since().hasReachedAge(QUORUM_CONFIRMATION, now));
+ quorumOverdue = confirmed && report.findings().anyMatch(Transition::isLostQuorum) && leaderSeenAt.filter(time -> time.hasReachedAge(delay, now)).isPresent();
     }
 
     /**
@@ -260,6 +291,9 @@ public final class ProblemTracker {
     /** Returns how long the problem must last before it fires. */
     private Duration delayOf(Problem problem, Presence presence, Timestamp now) {
         Finding finding = problem.finding();
+        if (quorumOverdue && finding.code().concernsQuorum()) {
+            return Duration.ZERO;
+        }
         boolean causeFires = problem.isEffect()
                 && wasFiring(Problem.key(problem.cause().code(), problem.cause().subject()));
         Duration usual = finding.isError() && !hostChanges.mayExplain(finding, now) ? ERROR_DELAY : LONG_DELAY;

@@ -6,6 +6,7 @@ import dev.holdfast.agent.monitoring.status.ClusterReport.UnreachableReason;
 import dev.holdfast.agent.runtime.text.Installation;
 import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.swarm.core.address.ServiceAddress;
+import dev.holdfast.swarm.core.cluster.NodeRole;
 import dev.holdfast.swarm.core.finding.Definition.Trait;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
@@ -72,11 +73,17 @@ public final class ClusterFindings {
 
     /** Adds the findings that an agent has reported, completed with what the other reports show. */
     private void addReported(Agent agent) {
+        boolean inDifferentSwarm = agent.reportsDifferentSwarm();
+        if (inDifferentSwarm) {
+            findings.add(explainDifferentSwarm(agent));
+        }
         agent.status().stream()
                 .flatMap(status -> status.problems().stream())
                 // No agent reports doctor's findings, whose remedies would let a compromised host suggest harmful
                 // commands.
                 .filter(finding -> finding.code().scope() != FindingCode.Scope.DOCTOR)
+                // The nodes and services of a different Swarm are not the cluster's concern.
+                .filter(finding -> !inDifferentSwarm || finding.code().scope() == FindingCode.Scope.HOST)
                 // Many notes, such as one for each starting service, must not crowd out an error.
                 .sorted(Comparator.comparing(Finding::severity))
                 .limit(MAX_PER_HOST)
@@ -87,6 +94,38 @@ public final class ClusterFindings {
                 .filter(finding -> !(presence.isIsolated() && finding.is(Trait.EXPECTED_IN_ISOLATION)))
                 .map(finding -> presence.isIsolated() ? finding.withoutRemedy() : finding)
                 .forEach(findings::add);
+    }
+
+    /**
+     * Replaces a host's finding that it is in a different Swarm. The remedy removes nodes, so its values come from a
+     * manager of the cluster's Swarm rather than from that host.
+     */
+    private Finding explainDifferentSwarm(Agent agent) {
+        Optional<Agent> manager = presence.findHostWithLeader()
+                .or(() -> agents.stream()
+                        .filter(other ->
+                                other.swarm().filter(SwarmReport::isManager).isPresent())
+                        .findFirst());
+        List<SwarmMembership.Node> oldNodes = manager.flatMap(Agent::swarm).stream()
+                .flatMap(swarm -> swarm.membership().nodes().stream())
+                .filter(node -> agent.hostsNode(node) && agents.stream().noneMatch(other -> runsOn(other, node)))
+                .toList();
+        return Finding.of(FindingCode.DIFFERENT_SWARM, agent.name())
+                .with(Finding.RUN_ON, manager.map(Agent::name))
+                .with(
+                        "oldNodes",
+                        oldNodes.stream().map(SwarmMembership.Node::id).toList())
+                .with(
+                        "oldManagers",
+                        oldNodes.stream()
+                                .filter(node -> node.role().equals(Optional.of(NodeRole.MANAGER)))
+                                .map(SwarmMembership.Node::id)
+                                .toList())
+                .asLocal(agent.name());
+    }
+
+    private static boolean runsOn(Agent agent, SwarmMembership.Node node) {
+        return agent.swarm().flatMap(swarm -> swarm.membership().nodeId()).equals(Optional.of(node.id()));
     }
 
     /** A host reports Swarm nodes by their host names, which may differ from the names of their agents. */

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import dev.holdfast.agent.runtime.text.Printable;
 import dev.holdfast.agent.runtime.text.TextFormat;
+import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import dev.holdfast.swarm.core.cluster.Excerpt;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmState;
@@ -140,8 +141,26 @@ public record ClusterReport(
             return Stream.concat(address.stream(), reported.stream()).toList();
         }
 
+        /** Returns the agent's view of the cluster's Swarm. A host in a different Swarm has none. */
         public Optional<SwarmReport> swarm() {
-            return status.flatMap(HostReport::swarm);
+            return status.flatMap(HostReport::swarm).filter(_ -> !reportsDifferentSwarm());
+        }
+
+        boolean reportsDifferentSwarm() {
+            return status.stream()
+                    .flatMap(report -> report.problems().stream())
+                    .anyMatch(finding -> finding.code() == FindingCode.DIFFERENT_SWARM);
+        }
+
+        /** Returns whether the agent reports that its Docker daemon is in no state to vote in the cluster's Swarm. */
+        boolean cannotVote() {
+            return reportsDifferentSwarm()
+                    || swarm().map(SwarmReport::lastPoll)
+                            // A daemon that is slow, or that denies access to its socket, may well be voting.
+ .filter(poll -> poll.fault().stream().allMatch(ConnectionFault.NOT_RUNNING::equals))
+                            .flatMap(SwarmReport.LastPoll::state)
+                            .filter(state -> state.isOutOfOrder() || state == SwarmState.LOCKED)
+                            .isPresent();
         }
 
         /** Returns the agent's view of the Swarm, unless that view is stale because Docker hangs. */

@@ -150,8 +150,8 @@ public record Presence(List<Agent> agents, Instant now) {
     }
 
     /**
-     * Returns whether the managers that still respond are too few for a quorum. Only Docker can tell whether the quorum
-     * is really lost.
+     * Returns whether the managers that still respond and can vote are too few for a quorum. Docker may be running on a
+     * silent host, so the quorum is not necessarily lost.
      */
     public boolean isMajorityMissing() {
         return views().filter(swarm -> !swarm.is(SwarmState.WORKER))
@@ -170,10 +170,11 @@ public record Presence(List<Agent> agents, Instant now) {
                                                 down().stream().anyMatch(agent -> agent.hostsManager(manager))));
     }
 
-    /** Counts the managers whose host is not silent. */
+    /** Counts the managers whose host is not silent, and does not report that it cannot vote. */
     private int countRemaining(List<Manager> managers) {
         return (int) managers.stream()
-                .filter(manager -> silent().noneMatch(agent -> agent.hostsManager(manager)))
+                .filter(manager -> Stream.concat(silent(), agents.stream().filter(Agent::cannotVote))
+                        .noneMatch(agent -> agent.hostsManager(manager)))
                 .count();
     }
 

@@ -3,6 +3,7 @@ package dev.holdfast.agent.monitoring.status;
 import dev.holdfast.agent.monitoring.status.ClusterReport.Agent;
 import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.swarm.core.cluster.Manager;
+import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.plan.Action;
@@ -52,7 +53,7 @@ final class QuorumFindings {
     /** Adds what Holdfast is going to do about a Swarm without a leader, and where the operator can intervene. */
     private static Finding withOutlook(Finding noLeader, Presence presence) {
         Optional<Agent> responsible = presence.findResponsibleManager();
-        Finding finding = noLeader.with("hostsLost", !presence.lost().isEmpty())
+        Finding finding = noLeader.with("hostsLost", !presence.lost().isEmpty() || presence.isMajorityMissing())
                 .with(
                         "degradedServices",
                         responsible.map(QuorumFindings::findDegradedServices).orElse(List.of()));
@@ -91,6 +92,12 @@ final class QuorumFindings {
                     .with("noManagers", true)
                     .failingOn(findManagerHosts(presence)));
         }
+        if (presence.survivingManagers().findAny().isEmpty() && hasTooFewDaemons(presence)) {
+            return List.of(Finding.of(FindingCode.SWARM_NO_LEADER, Finding.SWARM)
+                    .with("tooFewManagers", true)
+                    .with("hostsLost", true)
+                    .failingOn(findManagerHosts(presence)));
+        }
         return presence.findResponsibleManager().stream()
                 .filter(QuorumFindings::reportsObstacle)
                 .map(responsible -> {
@@ -103,6 +110,18 @@ final class QuorumFindings {
                             .with("explanation", plan.explanation());
                 })
                 .toList();
+    }
+
+    /**
+     * Returns whether the agents' reports show a lost quorum that no Docker daemon may be left to report. That does not
+     * apply to the restart of a Swarm's only manager, which is also a step of every recovery.
+     */
+    private static boolean hasTooFewDaemons(Presence presence) {
+        return presence.isMajorityMissing()
+                && presence.agents().stream().anyMatch(Agent::cannotVote)
+                && presence.views()
+                        .filter(swarm -> !swarm.is(SwarmState.WORKER))
+                        .noneMatch(swarm -> swarm.membership().managers().size() == 1);
     }
 
     /**

@@ -117,11 +117,21 @@ class SwarmProbeTest {
     }
 
     private static LatestSwarmSnapshot.Poll pollOfSwarmMember(SwarmSnapshot snapshot, boolean othersCanServe) {
-        return new LatestSwarmSnapshot.Poll(snapshot, /* beforeFirstSwarm= */ false, () -> othersCanServe, () -> false);
+        return new LatestSwarmSnapshot.Poll(
+                snapshot,
+                /* beforeFirstSwarm= */ false,
+                /* inDifferentSwarm= */ false,
+                () -> othersCanServe,
+                () -> false);
     }
 
     private static LatestSwarmSnapshot.Poll pollOfNewHost(SwarmSnapshot snapshot, boolean othersCanServe) {
-        return new LatestSwarmSnapshot.Poll(snapshot, /* beforeFirstSwarm= */ true, () -> othersCanServe, () -> false);
+        return new LatestSwarmSnapshot.Poll(
+                snapshot,
+                /* beforeFirstSwarm= */ true,
+                /* inDifferentSwarm= */ false,
+                () -> othersCanServe,
+                () -> false);
     }
 
     @ParameterizedTest
@@ -227,7 +237,7 @@ class SwarmProbeTest {
         /** Publishes the same Swarm state repeatedly until the instance has the expected priority. */
         void publishUntil(EffectivePriority expected, SwarmState state, SwarmNode... nodes) {
             await().until(() -> {
-                polls.update(snapshot(state, nodes), /* everInSwarm= */ true);
+                polls.update(snapshot(state, nodes), /* everInSwarm= */ true, /* inDifferentSwarm= */ false);
                 return trackers.effectivePriority("VI_1", 100).equals(expected);
             });
         }
@@ -255,6 +265,14 @@ class SwarmProbeTest {
         }
     }
 
+    @Test
+    void faultsAsTheLeaderOfADifferentSwarm() {
+        SwarmSnapshot snapshot = snapshot(SwarmState.HAS_LEADER, localLeader());
+        var poll = new LatestSwarmSnapshot.Poll(
+                snapshot, /* beforeFirstSwarm= */ false, /* inDifferentSwarm= */ true, () -> true, () -> false);
+        assertThat(healthOf(SwarmProbe.checkHealth(poll, SwarmTracking.AUTO))).isEqualTo(Health.UNHEALTHY);
+    }
+
     /** The host must not be in FAULT, because it still has to take over if the MASTER fails. */
     @Test
     void doesNotPreemptAfterRecoveryUntilRejoined() {
@@ -274,7 +292,8 @@ class SwarmProbeTest {
     void faultsDuringDockerRestartWithoutFurtherSnapshots() {
         try (TrackingHost host = new TrackingHost(SwarmTracking.ON)) {
             host.publishUntil(priority(100), SwarmState.HAS_LEADER, localLeader());
-            host.polls.update(dockerDown(ConnectionFault.NOT_RUNNING), /* everInSwarm= */ true);
+            host.polls.update(
+                    dockerDown(ConnectionFault.NOT_RUNNING), /* everInSwarm= */ true, /* inDifferentSwarm= */ false);
             await().until(() -> host.trackers.effectivePriority("VI_1", 100).equals(fault()));
         }
     }

@@ -63,6 +63,7 @@ public final class ScriptedSwarm {
     private Node leader;
     private Timestamp leaderSince;
     private long version = 1;
+    private boolean raftBlocked;
     private boolean listsServices = true;
     private boolean listsStandaloneContainers = true;
     private final Map<Action, String> errors = new HashMap<>();
@@ -83,6 +84,7 @@ public final class ScriptedSwarm {
         boolean drainedByUser;
         Optional<LocalFacts.AddressChange> addressChange = Optional.empty();
         private boolean worker;
+        private boolean inOwnSwarm;
         private NodeState state = NodeState.READY;
         private Timestamp startedAt = now.minus(Duration.ofDays(1));
         private Timestamp offlineAt = startedAt;
@@ -99,7 +101,7 @@ public final class ScriptedSwarm {
         }
 
         private boolean isOnline() {
-            return running && connected;
+            return running && connected && !inOwnSwarm;
         }
 
         private boolean reaches(Node other) {
@@ -325,6 +327,16 @@ public final class ScriptedSwarm {
                 InetAddress.ofLiteral(node.address), InetAddress.ofLiteral("10.0.0.99"), "eth0"));
     }
 
+    /** Makes the host leave the Swarm and create a new one. Its old entry remains. */
+    void createOwnSwarm(String host) {
+        node("id-" + host).inOwnSwarm = true;
+    }
+
+    /** Keeps the managers from reaching each other, as a firewall on port 2377 does. */
+    void setRaftBlocked(boolean on) {
+        raftBlocked = on;
+    }
+
     public void demote(String host) {
         node("id-" + host).worker = true;
         node("id-" + host).voter = false;
@@ -352,8 +364,9 @@ public final class ScriptedSwarm {
     void advanceTo(Timestamp time) {
         now = time;
         nodes.stream().filter(node -> !node.isOnline()).forEach(node -> node.offlineAt = now);
-        List<Node> voting =
-                nodes.stream().filter(node -> node.voter && node.isOnline()).toList();
+        List<Node> voting = nodes.stream()
+                .filter(node -> node.voter && node.isOnline() && !raftBlocked)
+                .toList();
         if (2L * voting.size() <= nodes.stream().filter(node -> node.voter).count() || !leader.isOnline()) {
             leader = voting.isEmpty() ? leader : voting.getLast();
             leaderSince = now.plus(Duration.ofSeconds(ELECTION));
@@ -482,6 +495,39 @@ public final class ScriptedSwarm {
                 /* liveRestore= */ false);
     }
 
+    private DockerState.PollResult pollOwnSwarm(Node self) {
+        String id = "new-" + self.name;
+        Optional<String> name = Optional.of(self.name);
+        Optional<Endpoint> endpoint = Optional.of(new Endpoint(self.address, Endpoint.SWARM_PORT));
+        Manager manager = new Manager(id, name, endpoint, Optional.of(Reachability.REACHABLE), /* leader= */ true);
+        SwarmNode node = new SwarmNode(
+                id,
+                name,
+                NodeRole.MANAGER,
+                Availability.ACTIVE,
+                NodeState.READY,
+                Optional.of(self.address),
+                version,
+                Set.of(),
+                Optional.of(manager),
+                new SwarmNode.Traits(Map.of(), Placements.Resources.ZERO));
+        return new DockerState.PollResult(
+                new SwarmSnapshot(
+                        SwarmState.HAS_LEADER,
+                        "",
+                        Optional.empty(),
+                        Optional.of(id),
+                        Optional.of(self.address),
+                        List.of(manager),
+                        List.of(node),
+                        Optional.of(new ClusterFacts(id, false, 4789, Optional.of(id), 0)),
+                        now.nanos(),
+                        Optional.empty(),
+                        SwarmSnapshot.LocalState.OTHER),
+                Optional.of("/var/lib/docker"),
+                /* liveRestore= */ false);
+    }
+
     /** Returns the result of a query on that host, or empty if it gives none now. */
     Optional<Object> answer(Node self, Query<?> query) {
         Optional<SwarmState> state = stateOf(self);
@@ -489,6 +535,10 @@ public final class ScriptedSwarm {
         Stream<Node> reached = nodes.stream().filter(self::reaches);
         return Optional.ofNullable(
                 switch (query) {
+                    case Query.PollDocker _ when self.inOwnSwarm -> pollOwnSwarm(self);
+                    case Query.ListServices _
+                    when self.inOwnSwarm ->
+                        new ApiReply.Ok<>(new Workload(List.of(), List.of(), /* includesEndedTasks= */ true));
                     case Query.PollDocker _ ->
                         state.map(known -> poll(self, known)).orElse(null);
                     case Query.ListServices _ when hasLeader && !listsServices -> new ApiReply.Refused<>(500, "failed");

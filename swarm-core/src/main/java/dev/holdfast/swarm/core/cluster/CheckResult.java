@@ -45,6 +45,9 @@ public record CheckResult(Kind kind, Optional<String> service, Optional<String> 
         PACKETS,
         /** Whether a local container is unpaused and attached to its networks. */
         CONTAINER,
+        /** Whether a local standalone container is the only one with its IP address on an overlay network. */
+        ADDRESS,
+
         /** Whether the name of a service resolves to its tasks. */
         SERVICE_NAME,
     }

@@ -6,10 +6,12 @@ import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.force.ManualRepair;
 import dev.holdfast.swarm.core.time.Timed;
+import dev.holdfast.swarm.core.world.DifferentSwarm;
 import dev.holdfast.swarm.core.world.DockerState;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Produces the {@link Finding}s that follow directly from the state of the local Docker daemon, such as a
@@ -27,6 +29,11 @@ final class DockerFindings {
      * @param host the name of this host
      */
     static List<Finding> of(World world, String host) {
+        Optional<DifferentSwarm> different = DifferentSwarm.detect(world);
+        if (different.isPresent()) {
+            String manager = different.get().managers().getFirst().agent();
+            return List.of(Finding.of(FindingCode.DIFFERENT_SWARM, host).with(Finding.RUN_ON, manager));
+        }
         return world.docker()
                 .lastPoll()
                 .map(poll -> checkState(poll, world, host))

@@ -32,6 +32,8 @@ import static dev.holdfast.swarm.core.finding.Definition.warning;
 import dev.holdfast.swarm.core.finding.Definition.Delay;
 import dev.holdfast.swarm.core.finding.Definition.Evidence;
 import dev.holdfast.swarm.core.reason.LabeledEnum;
+import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * The catalog of findings. Like a Prometheus alerting rule, each entry defines one kind of problem: how it behaves (see
@@ -162,6 +164,21 @@ public enum FindingCode implements LabeledEnum {
 
     // Docker and the Swarm's quorum
 
+    /** A host of the cluster is not in the Swarm of the other hosts, but has created or joined a different one. */
+    DIFFERENT_SWARM(error().is(NEEDS_PERSON).delay(Delay.SHORT).evidence(Evidence.REPORTER), """
+            title: {subject} is in a different Swarm
+            detail: It has created or joined a Swarm other than that of the remaining hosts, so it cannot run their tasks or serve their clients.
+            step if oldManagers: sudo docker node demote {oldManagers| }   # on {runOn}
+            step if oldNodes: sudo docker node rm {oldNodes| }   # on {runOn}
+            step: To bring {subject} into the cluster's Swarm:
+            step: sudo docker swarm leave --force   # on {subject}; stops its tasks, and deletes its current Swarm with all services if it is the only manager
+            step if oldManagers: sudo docker swarm join-token manager   # on {runOn}; run what it prints on {subject}
+            step unless oldManagers: sudo docker swarm join-token worker   # on {runOn}, or manager in place of worker; run what it prints on {subject}
+            step: Or, to leave {subject} where it is, uninstall Holdfast there, and run:
+            step: sudo holdfast forget {subject}   # on {runOn}
+            summary: Rejoin {subject} to the cluster's Swarm, or remove it from the cluster.
+            """),
+
     /** A Swarm node is locked or has an error from which it cannot recover by itself. */
     SWARM_NODE_UNHEALTHY(error().is(NEEDS_PERSON, LISTED_FIRST, EXPECTED_IN_RECOVERY, EXPECTED_IN_MAINTENANCE), """
             title: The Swarm node on {host} reports an error
@@ -210,7 +227,7 @@ public enum FindingCode implements LabeledEnum {
                     .evidence(Evidence.LEADER)
                     .causedBy(SAME_SUBJECT, SWARM_NODE_UNHEALTHY)
                     .causedBy(ALWAYS, TWO_LEADERS)
-                    .causedBy(SAME_SUBJECT, HOST_UNREACHABLE, DOCKER_DOWN),
+                    .causedBy(SAME_SUBJECT, HOST_UNREACHABLE, DOCKER_DOWN, DIFFERENT_SWARM),
             """
             title: The Swarm has no leader
             detail: Running containers are not affected, but Swarm cannot start or reschedule tasks.
@@ -239,6 +256,8 @@ public enum FindingCode implements LabeledEnum {
             detail: Holdfast cannot recover it, because workers have no copy of the Swarm state.
             step:
 
+            when tooFewManagers:
+            detail: Too few managers are running for a quorum, so Swarm cannot start or reschedule tasks.
             when undecided:
             title: Docker on {host} cannot tell whether the Swarm has a leader
             detail:
@@ -475,6 +494,14 @@ public enum FindingCode implements LabeledEnum {
             title: Docker's firewall rules are missing on {subject}
             detail each checks: {checks}.
             step: sudo systemctl restart docker   # on {subject}; this restarts its containers
+            """),
+
+    /** A standalone container has the same IP address on an overlay network as a task, a service or a container. */
+    DUPLICATE_OVERLAY_ADDRESS(error().scope(Scope.HOST).evidence(Evidence.SWARM), """
+            title: Container {subject} on {host} has a duplicate IP address
+            detail each checks: {checks}.
+            detail: Requests to that address can reach the wrong container.
+            step: sudo docker restart {subject}   # on {host}, to give it a new address
             """),
 
     /** The subnet of an overlay network overlaps with the hosts' own network. */
@@ -1283,16 +1310,17 @@ public enum FindingCode implements LabeledEnum {
     }
 
     private static FindingCode[] hostFailures() {
-        return new FindingCode[] {HOST_UNREACHABLE, DOCKER_DOWN, SWARM_NODE_UNHEALTHY, SWARM_NO_LEADER};
+        return new FindingCode[] {HOST_UNREACHABLE, DIFFERENT_SWARM, DOCKER_DOWN, SWARM_NODE_UNHEALTHY, SWARM_NO_LEADER
+        };
     }
 
     /** Returns the signs of a lost node, including those that appear before Swarm marks it as down. */
     static FindingCode[] lostNode() {
-        return new FindingCode[] {NODE_DOWN, HOST_UNREACHABLE, DOCKER_DOWN, SWARM_NODE_UNHEALTHY, SWARM_NO_LEADER};
+        return Stream.concat(Stream.of(NODE_DOWN), Stream.of(hostFailures())).toArray(FindingCode[]::new);
     }
 
     private static FindingCode[] dockerFailures() {
-        return new FindingCode[] {DOCKER_DOWN, SWARM_NODE_UNHEALTHY, SWARM_NO_LEADER};
+        return new FindingCode[] {DIFFERENT_SWARM, DOCKER_DOWN, SWARM_NODE_UNHEALTHY, SWARM_NO_LEADER};
     }
 
     private static FindingCode[] leaderFailures() {
@@ -1311,6 +1339,11 @@ public enum FindingCode implements LabeledEnum {
     /** Returns the code with the given label, or {@link #OTHER} if this version does not know the label. */
     public static FindingCode fromLabel(String label) {
         return LabeledEnum.parse(FindingCode.class, label).orElse(OTHER);
+    }
+
+    /** Returns whether this is a lost quorum, or a failure that takes a host's vote away. */
+    public boolean concernsQuorum() {
+        return List.of(hostFailures()).contains(this);
     }
 
     public Definition definition() {

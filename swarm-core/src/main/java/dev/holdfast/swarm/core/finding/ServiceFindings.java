@@ -260,6 +260,7 @@ public final class ServiceFindings {
             case TASKS, CRASH_LOOP, PORT_WITHOUT_TASK ->
                 new Key(runsAsJob(subject, world) ? FindingCode.JOB_FAILED : FindingCode.SERVICE_DEGRADED, subject);
             case NETWORK, OVERLAY -> new Key(FindingCode.OVERLAY_BROKEN, host);
+            case ADDRESS -> new Key(FindingCode.DUPLICATE_OVERLAY_ADDRESS, subject);
             case RULES -> new Key(FindingCode.DOCKER_RULES_MISSING, host);
             case PACKETS -> new Key(FindingCode.OVERLAY_PACKETS_LOST, host);
             case PORT, FORWARDING, CONTAINER, SERVICE_NAME -> new Key(FindingCode.SERVICE_UNREACHABLE, subject);

@@ -9,9 +9,11 @@ import dev.holdfast.swarm.core.cluster.OverlayNetwork;
 import dev.holdfast.swarm.core.cluster.OverlayOutcome;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.peer.AddressReport;
 import dev.holdfast.swarm.core.recovery.RejoinGossipRule;
+import dev.holdfast.swarm.core.world.KnownPeers;
 import dev.holdfast.swarm.core.world.Measurements;
 import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.World;
@@ -47,7 +49,9 @@ public final class NetworkCheck {
         Optional<Set<String>> reachableNodeIds = world.result(new Query.FindReachableNodes());
         checks.addAll(checkLoadBalancersAndPeers(world, snapshot, reachableNodeIds.orElse(Set.of())));
         if (reachableNodeIds.isPresent()) {
-            checks.addAll(checkOtherGossipPorts(snapshot, reachableNodeIds.get()));
+            checks.addAll(checkIsolation(world, snapshot, reachableNodeIds.get())
+                    .map(List::of)
+                    .orElseGet(() -> checkOtherGossipPorts(snapshot, reachableNodeIds.get())));
         }
         return checks;
     }
@@ -130,6 +134,19 @@ public final class NetworkCheck {
         String hostname = snapshot.self().map(SwarmNode::name).orElse("this node");
         return CheckResult.ofOwnNode(
                 Kind.NETWORK, snapshot, true, "the overlay network of " + hostname + " accepts connections");
+    }
+
+    /** Blames this node if it reaches no gossip port, although Docker is running on several other nodes. */
+    private static Optional<CheckResult> checkIsolation(
+            World world, SwarmSnapshot snapshot, Set<String> reachableNodeIds) {
+        long runningNodes = world.peerReports(KnownPeers.PRESENCE_TIMEOUT).stream()
+                .filter(peer -> peer.seesLeader() || peer.isIn(SwarmState.WORKER))
+                .filter(peer ->
+                        peer.nodeId().filter(snapshot.readyNodeIds()::contains).isPresent())
+                .count();
+        return reachableNodeIds.isEmpty() && runningNodes > 1
+                ? Optional.of(ownOverlayFault(snapshot, "this node cannot connect to port 7946 on any other node"))
+                : Optional.empty();
     }
 
     private static List<CheckResult> checkOtherGossipPorts(SwarmSnapshot snapshot, Set<String> reachableNodeIds) {

@@ -1,6 +1,7 @@
 package dev.holdfast.swarm.core.services;
 
 import dev.holdfast.swarm.core.cluster.CheckResult;
+import dev.holdfast.swarm.core.cluster.Overlay;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.time.Timestamp;
@@ -12,6 +13,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 
 /**
  * Schedules the checks of published ports and overlay networks that {@link ServiceHealth} evaluates. They run often
@@ -30,8 +33,8 @@ public final class ServiceCheckSchedule {
     private static final int BACKOFF_DIVISOR = 4;
 
     private static final Duration MAX_RECHECK_INTERVAL = Duration.ofMinutes(1);
-    /** Interval for this node's gossip port while it is open. */
-    private static final Duration GOSSIP_PORT_INTERVAL = Duration.ofSeconds(15);
+    /** Interval for a worker's gossip peers, and for this node's gossip port while it is open. */
+    private static final Duration GOSSIP_INTERVAL = Duration.ofSeconds(15);
 
     /** Interval for a port that has begun to fail, and for a result that predates a change to the services. */
     private static final Duration FAST_INTERVAL = Duration.ofSeconds(5);
@@ -39,12 +42,24 @@ public final class ServiceCheckSchedule {
     /** Interval for the published ports. A failure is confirmed within a minute. */
     private static final Duration PORT_INTERVAL = Duration.ofSeconds(30);
 
+    /** Interval for a manager's gossip peers. A blocked port causes an alert within two minutes. */
+    private static final Duration MANAGER_GOSSIP_INTERVAL = Duration.ofSeconds(30);
+
+    /**
+     * Interval for the standalone containers while they come and go, or fail their check. It is shorter than the delay
+     * of an alert, so that a single unlucky result cannot cause one.
+     */
+    private static final Duration CONTAINER_INTERVAL = Duration.ofSeconds(30);
+
+    /** Interval for the standalone containers otherwise, because a task on another host can take their address. */
+    private static final Duration IDLE_CONTAINER_INTERVAL = Duration.ofMinutes(2);
+
     /** Interval while all checks pass. A short partition can go unnoticed and still break DNS and overlay networks. */
     private static final Duration IDLE_INTERVAL = Duration.ofMinutes(10);
 
     private ServiceCheckSchedule() {}
 
-    /** Returns the queries to poll now, each with its interval. A worker checks only its own gossip. */
+    /** Returns the queries to poll now, each with its interval. A worker checks only its gossip and its containers. */
     public static List<PollRequest> pollRequests(World world) {
         SwarmSnapshot snapshot = world.docker().snapshotWithLeader().orElse(null);
         if (snapshot == null && !world.docker().is(SwarmState.WORKER)) {
@@ -52,11 +67,8 @@ public final class ServiceCheckSchedule {
         }
         List<PollRequest> requests = new ArrayList<>();
         boolean gossipPortOpen = world.result(new Query.CheckGossipPort()).orElse(false);
-        requests.add(
-                new PollRequest(new Query.CheckGossipPort(), gossipPortOpen ? GOSSIP_PORT_INTERVAL : FAST_INTERVAL));
-        if (snapshot == null) {
-            requests.add(new PollRequest(new Query.ListGossipPeers(), GOSSIP_PORT_INTERVAL));
-        }
+        requests.add(new PollRequest(new Query.CheckGossipPort(), gossipPortOpen ? GOSSIP_INTERVAL : FAST_INTERVAL));
+
         if (world.workload().isPresent()) {
             requests.add(new PollRequest(new Query.ProbeServicePorts(), portInterval(world)));
             requests.add(new PollRequest(new Query.ListOverlayNetworks(), IDLE_INTERVAL));
@@ -66,7 +78,13 @@ public final class ServiceCheckSchedule {
                 .since(world.transientState().stableSince().readyNodes().unchangedSince());
         // The checks pause after a change of the nodes. The result of a query that is no longer polled is discarded,
         // so the pause also removes the results from before the change.
-        if (snapshot != null && nodesStableFor.compareTo(SETTLE_TIME) >= 0) {
+        boolean settled = nodesStableFor.compareTo(SETTLE_TIME) >= 0;
+        if (snapshot == null || settled) {
+            requests.add(new PollRequest(
+                    new Query.ListGossipPeers(), snapshot == null ? GOSSIP_INTERVAL : MANAGER_GOSSIP_INTERVAL));
+            requests.add(new PollRequest(new Query.CheckStandaloneContainers(), containerInterval(world)));
+        }
+        if (snapshot != null && settled) {
             Duration interval = hasFault(world, snapshot) ? recheckInterval(nodesStableFor) : IDLE_INTERVAL;
             QUERIES.forEach(
                     query -> requests.add(new PollRequest(query, isOutdated(query, world) ? FAST_INTERVAL : interval)));
@@ -90,6 +108,14 @@ public final class ServiceCheckSchedule {
         return changed || undecided ? FAST_INTERVAL : PORT_INTERVAL;
     }
 
+    private static Duration containerInterval(World world) {
+        Query.CheckStandaloneContainers query = new Query.CheckStandaloneContainers();
+        Timestamp lastEvent = world.queryResults().lastEvents().get(Query.EventType.CONTAINER);
+        boolean changed = lastEvent != null && hasNotRunSince(query, lastEvent, world);
+        boolean fails = world.result(query).orElse(List.of()).stream().anyMatch(check -> !check.isOk());
+        return changed || fails ? CONTAINER_INTERVAL : IDLE_CONTAINER_INTERVAL;
+    }
+
     private static Duration recheckInterval(Duration nodesStableFor) {
         long seconds = nodesStableFor.toSeconds() / BACKOFF_DIVISOR;
         return Duration.ofSeconds(Math.clamp(seconds, SETTLE_TIME.toSeconds(), MAX_RECHECK_INTERVAL.toSeconds()));
@@ -98,13 +124,10 @@ public final class ServiceCheckSchedule {
     /** Returns whether a check has failed or has no result. */
     private static boolean hasFault(World world, SwarmSnapshot snapshot) {
         return world.successfulResult(new Query.InspectOverlay()).isEmpty()
-                || !NetworkCheck.checkAll(world, snapshot).stream().allMatch(CheckResult::isOk)
-                || world.result(new Query.CheckStandaloneContainers())
-                        .map(checks -> checks.stream().anyMatch(check -> !check.isOk()))
-                        .orElse(true);
+                || !NetworkCheck.checkAll(world, snapshot).stream().allMatch(CheckResult::isOk);
     }
 
-    /** Returns whether the set of running services has changed and settled since the query last ran. */
+    /** Returns whether the query's result predates a change of the gossip peers or of the running services. */
     private static boolean isOutdated(Query<?> query, World world) {
         Timestamp settledAt = world.transientState()
                 .stableSince()
@@ -112,7 +135,15 @@ public final class ServiceCheckSchedule {
                 .unchangedSince()
                 .plus(SETTLE_TIME);
         boolean hasSettled = !world.now().isBefore(settledAt);
-        return hasSettled && hasNotRunSince(query, settledAt, world);
+        return (hasSettled && hasNotRunSince(query, settledAt, world)) || haveGossipPeersChanged(world);
+    }
+
+    /** A blocked gossip port changes no node or service, but the hosts drop each other as peers within seconds. */
+    private static boolean haveGossipPeersChanged(World world) {
+        Optional<Set<String>> checked =
+                world.successfulResult(new Query.InspectOverlay()).map(Overlay::peers);
+        Optional<Set<String>> current = world.successfulResult(new Query.ListGossipPeers());
+        return checked.isPresent() && current.isPresent() && !checked.equals(current);
     }
 
     private static boolean hasNotRunSince(Query<?> query, Timestamp time, World world) {

@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The health of the Swarm's services as seen from this host, for the status, the metrics and the alerts. It
@@ -47,7 +48,7 @@ public record ServiceHealth(
 
     /**
      * Returns the current health, or empty if it is unknown, for example without a leader. A worker cannot list
-     * services, so it has a result only if its own overlay network is dead.
+     * services, so it has a result only if its own overlay network is dead, or if one of its containers has a duplicate address.
      */
     public static Optional<ServiceHealth> of(World world) {
         return world.docker().snapshot().flatMap(snapshot -> switch (snapshot.state()) {
@@ -62,10 +63,13 @@ public record ServiceHealth(
                 .get(new Query.CheckGossipPort())
                 .filter(open -> !open.value() && open.wasUnchangedFor(GOSSIP_PORT_TIMEOUT))
                 .isPresent();
-        if (!portStaysClosed) {
-            return NetworkCheck.checkWorkersGossip(world, snapshot).map(ServiceHealth::withSingleFault);
-        }
-        return Optional.of(withSingleFault(NetworkCheck.checkOwnGossipPort(snapshot, /* open= */ false)));
+        Optional<CheckResult> gossip = portStaysClosed
+                ? Optional.of(NetworkCheck.checkOwnGossipPort(snapshot, /* open= */ false))
+                : NetworkCheck.checkWorkersGossip(world, snapshot);
+        Stream<CheckResult> duplicates = world.result(new Query.CheckStandaloneContainers()).orElse(List.of()).stream()
+                .filter(check -> check.kind() == Kind.ADDRESS);
+        List<CheckResult> faults = Stream.concat(gossip.stream(), duplicates).toList();
+        return faults.isEmpty() ? Optional.empty() : Optional.of(withFaults(faults));
     }
 
     private static Optional<ServiceHealth> ofManager(World world, SwarmSnapshot snapshot) {
@@ -101,11 +105,11 @@ public record ServiceHealth(
             return Optional.empty();
         }
         String text = "Docker fails to list the services or their tasks, so they are not monitored";
-        return Optional.of(withSingleFault(CheckResult.ofOwnNode(Kind.LIST, snapshot, false, text)));
+        return Optional.of(withFaults(List.of(CheckResult.ofOwnNode(Kind.LIST, snapshot, false, text))));
     }
 
-    private static ServiceHealth withSingleFault(CheckResult fault) {
-        return new ServiceHealth(0, List.of(fault), List.of(), List.of());
+    private static ServiceHealth withFaults(List<CheckResult> faults) {
+        return new ServiceHealth(0, faults, List.of(), List.of());
     }
 
     /**

@@ -160,8 +160,8 @@ public sealed interface Query<T> {
     record InspectOverlay() implements Query<ApiReply<Overlay>> {}
 
     /**
-     * Finds the standalone containers that have dropped off an overlay network, and the service tasks that Docker no
-     * longer associates with their service's DNS name.
+     * Finds the standalone containers that have dropped off an overlay network or have a duplicate address on it, and
+     * the service tasks that Docker no longer associates with their service's DNS name.
      */
     record CheckStandaloneContainers() implements Query<List<CheckResult>> {}
 
