@@ -117,7 +117,7 @@ final class Components {
 
         // The history and the alerts, and the cluster-wide settings that operators change.
         history = new HistoryRecorder(stateDir, () -> config.get().node(), peers.peers(), scheduler);
-        alerts = new Alerts(history, scheduler);
+        alerts = new Alerts(history, () -> config.get().http().listen(), scheduler);
         maintenance = new Maintenance(stateDir, vrrp, engine, peers, swarm, history::recordMaintenance);
         settings = new ClusterSettings(config.get(), membership, peers, effective -> {
             alerts.apply(effective.alerts());

@@ -152,7 +152,10 @@ class ContainerStoryTest {
                         prometheus.query(
                                 "count_over_time(ALERTS{severity='critical', alertstate='firing', code!='host-unreachable'}[1h])"))
                 .isEmpty();
-        assertThat(titles()).containsExactly("a is down", ONE_BACK, "2 of 3 hosts are down", REPAIRED, BOTH_BACK);
+        // The alert may be sent just before the recovery begins.
+        assertThat(titles())
+                .map(title -> title.replace("will recover", "is recovering"))
+                .containsExactly("a is down", ONE_BACK, "Holdfast is recovering the Swarm (2 of 3 hosts are down)", REPAIRED, BOTH_BACK);
         checkHistory(
                 new ObjectMapper()
                         .readTree(hosts.holdfast().apply(survivor, "history --json"))

@@ -139,9 +139,11 @@ class IncidentsTest {
         assertThat(messages)
                 .extracting(Message::title)
                 .hasSizeLessThanOrEqualTo(4)
-                .startsWith("2 of 3 hosts are down", "m3 has recovered the Swarm")
                 .last(InstanceOfAssertFactories.STRING)
                 .startsWith(RESOLVED);
+        assertThat(messages.getFirst().title())
+                .matches("Holdfast (is recovering|will recover) the Swarm \\(2 of 3 hosts are down\\)");
+        assertThat(messages.get(1).title()).isEqualTo("m3 has recovered the Swarm");
         assertThat(messages.getFirst().text())
                 .containsPattern("(forcing|and then force|before it forces) a new cluster|m3 is recovering the Swarm")
                 .contains("Check that m1 and m2 are up and reachable");

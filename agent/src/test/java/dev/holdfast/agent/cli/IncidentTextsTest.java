@@ -112,7 +112,7 @@ class IncidentTextsTest {
         step("cube01 loses power", cube01::losePower, 40);
         status(cube03);
         step("both boot", () -> List.of(cube01, cube02).forEach(Host::boot), 60);
-        finish("reboot-second-loss", "2 of 3 hosts are down");
+        finish("reboot-second-loss", "Holdfast will recover the Swarm (2 of 3 hosts are down)");
     }
 
     @Test
@@ -122,7 +122,7 @@ class IncidentTextsTest {
         step("cube01 and cube02 lose power", () -> List.of(cube01, cube02).forEach(Host::losePower), 120);
         status(cube03);
         step("both boot", () -> List.of(cube01, cube02).forEach(Host::boot), 60);
-        finish("replicas-lost", "2 of 3 hosts are down");
+        finish("replicas-lost", "Holdfast will recover the Swarm (2 of 3 hosts are down)");
     }
 
     @Test
@@ -130,7 +130,7 @@ class IncidentTextsTest {
         start();
         step("cube01 and cube02 shut down", () -> List.of(cube01, cube02).forEach(Host::shutDown), 60);
         step("both boot", () -> List.of(cube01, cube02).forEach(Host::boot), 30);
-        finish("reboot-two-at-once", "2 of 3 hosts are down");
+        finish("reboot-two-at-once", "Holdfast will recover the Swarm (2 of 3 hosts are down)");
     }
 
     @Test
@@ -205,7 +205,7 @@ class IncidentTextsTest {
         step("cube02 boots", cube02::boot, 15);
         status(cube03);
         cluster.run(120);
-        finish("heal", "2 of 3 hosts are down", "cube03 has recovered the Swarm, but shop_db is still down");
+        finish("heal", "Holdfast is recovering the Swarm (2 of 3 hosts are down)", "shop_db is still down, although cube03 has recovered the Swarm");
         assertThat(cluster.messageCount()).isLessThanOrEqualTo(4);
     }
 
@@ -236,7 +236,7 @@ class IncidentTextsTest {
                     database.pinnedTo().withLabel(SwarmService.ABANDON_LABEL, "cube02");
                 },
                 60);
-        finish("forget-after-heal", "cube02 is down", "cube03 has recovered the Swarm, but shop_db is still down");
+        finish("forget-after-heal", "The Swarm has no leader (cube02 is down)", "shop_db is still down, although cube03 has recovered the Swarm");
     }
 
     @Test
@@ -360,7 +360,7 @@ class IncidentTextsTest {
         step("cube02, the only manager, loses power", cube02::losePower, 120);
         status(cube03);
         step("it boots", cube02::boot, 60);
-        finish("only-manager", "cube02 is down");
+        finish("only-manager", "No Swarm manager is reachable (cube02 is down)");
     }
 
     @Test
@@ -402,7 +402,7 @@ class IncidentTextsTest {
         cluster.run(660);
         step("cube01 boots", cube01::boot, 300);
         step("cube02 boots", cube02::boot, 120);
-        finish("heal-waits", "2 of 3 hosts are down");
+        finish("heal-waits", "Holdfast will recover the Swarm (2 of 3 hosts are down)");
         assertThat(cluster.messageCount()).isLessThanOrEqualTo(4);
     }
 
@@ -479,7 +479,7 @@ class IncidentTextsTest {
         step("shop_web begins to crash", () -> web.setCrashing(true), 90);
         step("cube01 and cube02 shut down", () -> List.of(cube01, cube02).forEach(Host::shutDown), 180);
         step("both boot", () -> List.of(cube01, cube02).forEach(Host::boot), 120);
-        finish("unmeasured", "shop_web is not running", "2 of 3 hosts are down");
+        finish("unmeasured", "shop_web is not running", "Holdfast will recover the Swarm (2 of 3 hosts are down)");
     }
 
     @Test
@@ -572,10 +572,7 @@ class IncidentTextsTest {
         assertThat(cube03.events())
                 .filteredOn(event -> event.kind() == Event.Kind.HOST_LOST)
                 .hasSize(2);
-        finish(
-                "restart-in-outage",
-                "2 of 3 hosts are down",
-                "cube03 has recovered the Swarm, but shop_db is still down");
+        finish("restart-in-outage", "Holdfast is recovering the Swarm (2 of 3 hosts are down)", "shop_db is still down, although cube03 has recovered the Swarm");
     }
 
     private void start() {

@@ -1,5 +1,7 @@
 package dev.holdfast.agent.reference;
 
+import dev.holdfast.agent.runtime.text.Runbooks;
+import java.net.URI;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.core.finding.FindingCode;
@@ -39,7 +41,8 @@ class RunbooksTest {
     void hasExactlyOneEntryForEachErrorAndWarningAndPrometheusAlert() throws IOException {
         Stream<String> anchors =
                 RULE_ANCHOR.matcher(Files.readString(RULES)).results().map(link -> link.group(1));
-        List<String> codes = Stream.concat(errorsAndWarnings().map(FindingCode::label), anchors)
+        Stream<String> notices = Stream.of(URI.create(Runbooks.CLUSTER_CHANGED).getFragment());
+        List<String> codes = Stream.concat(errorsAndWarnings().map(FindingCode::label), Stream.concat(anchors, notices))
                 .distinct()
                 .toList();
 

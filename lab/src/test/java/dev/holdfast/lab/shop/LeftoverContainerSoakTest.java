@@ -58,7 +58,7 @@ class LeftoverContainerSoakTest {
         Message alert = awaitAlert("container-left-running/db/" + leftover);
         assertThat(messages).filteredOn(Message::critical).first().isEqualTo(alert);
         assertThat(alert.title()).isEqualTo("An old container of db is still running on h2");
-        assertThat(alert.text()).endsWith("Action: " + KILL.formatted(leftover)).doesNotContain("service update");
+        assertThat(alert.text()).contains("Action: " + KILL.formatted(leftover) + "\nRunbook: ").doesNotContain("service update");
 
         // Any other container on the volume also keeps the command back.
         home.docker(
@@ -93,7 +93,7 @@ class LeftoverContainerSoakTest {
                 .startsWith(
                         "Swarm has replaced container " + restarted
                                 + " on h2, but both it and its replacement are still running. That can corrupt the data, so verify the most recent writes afterward.\n")
-                .endsWith("\nAction: " + KILL.formatted(restarted));
+                .contains("\nAction: " + KILL.formatted(restarted) + "\nRunbook: ");
         assertThat(home.readVolume("db", "second-writer")).isNotEmpty();
         home.docker("kill", restarted);
         awaitOnlyWarnings(agent);

@@ -137,9 +137,10 @@ class VolumeLockSoakTest {
         assertThat(volumeAlerts()).singleElement().satisfies(alert -> {
             assertThat(alert.critical()).isTrue();
             assertThat(alert.title()).isEqualTo("db cannot start, because an old container has locked its volume");
-            assertThat(alert.text()).isEqualTo("""
+            assertThat(alert.text().replaceFirst("http://[^/]+", "")).isEqualTo("""
                     Swarm has replaced container %1$s on h2, but it is still running. Its replacement cannot serve until it gets the lock.
-                    Action: sudo docker kill %1$s   # on h2; do not use docker stop, because a clean shutdown can overwrite newer data""".formatted(restarted));
+                    Action: sudo docker kill %1$s   # on h2; do not use docker stop, because a clean shutdown can overwrite newer data
+                    Runbook: /runbooks#volume-shared""".formatted(restarted));
         });
 
         // Without the wrapper, the same checks must fail.

@@ -10,7 +10,7 @@ import java.util.List;
  * A notification as it is sent to a webhook or a command. The component names are the documented keys of the JSON
  * payload.
  *
- * @param title what has happened
+ * @param title what has happened, or what needs a person; see {@link Headline}
  * @param text the impact on clients, what Holdfast will do, and what the operator should do
  * @param problems the keys of all open problems
  * @param firing the keys of the problems that this notification announces
@@ -30,7 +30,7 @@ record AlertMessage(
     private static final int MAX_TITLE_LENGTH = 120;
 
     /** Keeps title and text within the 2,000 characters that Discord, the strictest receiver, accepts. */
-    private static final int MAX_TEXT_LENGTH = 1_800;
+    static final int MAX_TEXT_LENGTH = 1_800;
 
     /** Why a notification is sent. */
     enum Kind implements LabeledEnum {

@@ -1,5 +1,7 @@
 package dev.holdfast.agent.monitoring.alerts;
 
+import java.util.function.Supplier;
+import java.net.InetSocketAddress;
 import dev.holdfast.agent.monitoring.history.AlertHistory;
 import dev.holdfast.agent.monitoring.history.DeliveryReceipt;
 import dev.holdfast.agent.monitoring.history.DeliveryReceipt.Alert;
@@ -38,6 +40,7 @@ import java.util.stream.Stream;
  *       is pending, so that one notification can cover them all.
  *   <li>An alert is resolved once its problem has been confirmed gone for a minute. It only waits for the alerts of its
  *       group that are about to be resolved too.
+ *   <li>Good news waits until every error that is already known has been announced, or has ended.
  * </ul>
  *
  * <p>Alerts are grouped by the code of their root cause. Lost hosts, a lost quorum and its recovery form one group.
@@ -84,6 +87,9 @@ final class AlertPolicy {
 
     private final String receiver;
 
+    /** Returns the address on which this host serves the runbooks. */
+    private final Supplier<InetSocketAddress> httpAddress;
+
     /** The hosts that did not respond in the latest poll. */
     private List<String> lostHosts = List.of();
 
@@ -105,6 +111,9 @@ final class AlertPolicy {
     /** For each open alert, by ID, when this host first confirmed that its problem was gone. */
     private final Map<String, Timestamp> goneSince = new HashMap<>();
 
+    /** When the good news that is due began to wait for an error to be announced. */
+    private Optional<Timestamp> goodNewsSince = Optional.empty();
+
     private boolean idle;
 
     /**
@@ -113,8 +122,9 @@ final class AlertPolicy {
      */
     record Draft(Optional<AlertMessage> message, DeliveryReceipt receipt) {}
 
-    AlertPolicy(String receiver, Timestamp now) {
+    AlertPolicy(String receiver, Supplier<InetSocketAddress> httpAddress, Timestamp now) {
         this.receiver = receiver;
+        this.httpAddress = httpAddress;
         this.quietUntil = now.plus(RECONNECT_TIME);
     }
 
@@ -143,12 +153,13 @@ final class AlertPolicy {
                 && gone.isEmpty()
                 && history.failovers().isEmpty()
                 && problems.isStable();
+        goodNewsSince = goodNewsSince.filter(_ -> hasUnannouncedError(problems, history));
         if (now.isBefore(quietUntil) || !isSender(presence, history)) {
             return Optional.empty();
         }
 
         // Then return the first of the five notifications below that is due.
-        MessageComposer composer = new MessageComposer(problems, history, now.wall());
+        MessageComposer composer = new MessageComposer(problems, history, findHttpOrigin(presence), now.wall());
         boolean recoveryStopped =
                 unsent.stream().anyMatch(problem -> problem.finding().is(Trait.ENDS_RECOVERY));
         Duration wait = awaitsRecoveryDecision(presence) && !recoveryStopped ? DECISION_WAIT : GROUP_WAIT;
@@ -170,11 +181,15 @@ final class AlertPolicy {
                         || (hasLasted(waitingSince, group, wait, now) && isSettled(group, problems)))
                 .toList();
         // 2. A completed recovery, with the new problems and the ended alerts of its group.
-        if (hasRecovered && dueGroups.contains(HOST_GROUP) && !shouldWaitForMoreResolutions(HOST_GROUP, gone, now)) {
+        List<Problem> remaining = unsent.stream()
+                .filter(problem -> groupOf(problem).equals(HOST_GROUP))
+                .toList();
+        if (hasRecovered
+                && dueGroups.contains(HOST_GROUP)
+                && !shouldWaitForMoreResolutions(HOST_GROUP, gone, now)
+                && (!remaining.isEmpty() || mayBringGoodNews(problems, history, now))) {
             return Optional.of(composer.recovery(
-                    unsent.stream()
-                            .filter(problem -> groupOf(problem).equals(HOST_GROUP))
-                            .toList(),
+                    remaining,
                     ended.stream()
                             .filter(alert -> alert.group().equals(HOST_GROUP))
                             .toList()));
@@ -194,11 +209,11 @@ final class AlertPolicy {
                 .filter(alert -> !shouldWaitForMoreResolutions(alert.group(), gone, now)
                         && !(awaitsRecovery && alert.group().equals(HOST_GROUP)))
                 .toList();
-        if (!resolved.isEmpty()) {
+        if (!resolved.isEmpty() && mayBringGoodNews(problems, history, now)) {
             return Optional.of(composer.resolved(resolved));
         }
         // 5. A failover whose cause ended too quickly to raise an alert.
-        if (groupIntervalElapsed && hasUnexplainedFailover(problems, history, gone)) {
+        if (groupIntervalElapsed && hasUnexplainedFailover(problems, history, gone) && mayBringGoodNews(problems, history, now)) {
             return Optional.of(composer.briefFailover());
         }
         // Nothing is due. Only renew the receipts that the event log is about to evict.
@@ -206,6 +221,38 @@ final class AlertPolicy {
                 ? Optional.empty()
                 : Optional.of(
                         new Draft(Optional.empty(), new DeliveryReceipt(history.expiring(), List.of(), List.of())));
+    }
+
+    /**
+     * Returns whether a notification without bad news, which is due, may be sent. Its wait starts with the first call,
+     * and is limited, because an error that comes and goes may never fire.
+     */
+    private boolean mayBringGoodNews(Problems problems, AlertHistory history, Timestamp now) {
+        if (!hasUnannouncedError(problems, history)) {
+            return true;
+        }
+        goodNewsSince = Optional.of(goodNewsSince.orElse(now));
+        return goodNewsSince.get().hasReachedAge(MAX_SETTLE_TIME, now);
+    }
+
+    /** A host that has just failed only seems slow at first, because its last heartbeat is still recent. */
+    private static boolean hasUnannouncedError(Problems problems, AlertHistory history) {
+        return problems.all().stream()
+                .filter(problem -> problem.present() && (problem.isFiring() || problem.stage() == Problem.Stage.PENDING))
+                .filter(problem -> problem.finding().needsCriticalAlert() || problem.finding().code() == FindingCode.HOST_SLOW)
+                .anyMatch(problem -> history.open().stream().noneMatch(alert -> alert.id().equals(problem.id())));
+    }
+
+    /** Returns the URL of this host's HTTP server, without a path. It avoids the VIP, which may be what has failed. */
+    private Optional<String> findHttpOrigin(Presence presence) {
+        InetSocketAddress listen = httpAddress.get();
+        Stream<String> ownAddresses = presence.self().status().stream()
+                .flatMap(report -> report.network().interfaces().values().stream())
+                .flatMap(List::stream)
+                .map(cidr -> cidr.replaceFirst("/.*", ""))
+                .sorted(Comparator.comparing(address -> address.contains(":")));
+        return (listen.getAddress().isAnyLocalAddress() ? ownAddresses.findFirst() : Optional.of(listen.getHostString()))
+                .map(host -> "http://" + (host.contains(":") ? "[" + host + "]" : host) + ":" + listen.getPort());
     }
 
     /**
@@ -310,17 +357,13 @@ final class AlertPolicy {
 
     /** Returns whether clients may have noticed a failover that no notification about a host is going to mention. */
     private static boolean hasUnexplainedFailover(Problems problems, AlertHistory history, List<Alert> gone) {
-        // A notification about a host lists the failovers. One is still to come if the loss of a host is pending or
-        // ending, or if a failover has followed a loss that is firing.
+        // A notification about a host lists the failovers. One is still to come unless all losses are resolved.
         boolean hostComesOrGoes = gone.stream().anyMatch(alert -> alert.group().equals(HOST_GROUP))
                 || problems.all().stream()
                         .filter(problem -> problem.finding().code() == FindingCode.HOST_UNREACHABLE)
                         .anyMatch(problem -> problem.stage() == Problem.Stage.PENDING
                                 || problem.goneSince().isPresent()
-                                || (problem.isFiring()
-                                        && history.failovers().stream()
-                                                .anyMatch(failover ->
-                                                        MessageComposer.follows(failover, problem, problems))));
+                                || problem.isFiring());
         return !hostComesOrGoes
                 && history.failovers().stream()
                         .anyMatch(failover -> failover.age().compareTo(RESOLVE_WAIT) >= 0);
@@ -420,6 +463,7 @@ final class AlertPolicy {
     void onDelivered(Draft draft) {
         if (draft.message().isPresent()) {
             urgentSince = Optional.empty();
+            goodNewsSince = Optional.empty();
         }
         draft.receipt().firing().forEach(alert -> waitingSince.remove(alert.group()));
     }

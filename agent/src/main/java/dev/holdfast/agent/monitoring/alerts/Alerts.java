@@ -1,5 +1,7 @@
 package dev.holdfast.agent.monitoring.alerts;
 
+import java.util.function.Supplier;
+import java.net.InetSocketAddress;
 import dev.holdfast.agent.monitoring.history.Event;
 import dev.holdfast.agent.monitoring.history.HistoryRecorder;
 import dev.holdfast.agent.monitoring.problems.Problems;
@@ -40,9 +42,10 @@ public final class Alerts {
     private final Notifier webhook;
     private final Notifier program;
 
-    public Alerts(HistoryRecorder history, Scheduler scheduler) {
-        webhook = new Notifier("alerts-url", history, scheduler);
-        program = new Notifier("alerts-command", history, scheduler);
+    /** {@code httpAddress} returns the configured address of the HTTP server, for the links to the runbooks. */
+    public Alerts(HistoryRecorder history, Supplier<InetSocketAddress> httpAddress, Scheduler scheduler) {
+        webhook = new Notifier("alerts-url", history, httpAddress, scheduler);
+        program = new Notifier("alerts-command", history, httpAddress, scheduler);
     }
 
     /** Sets the receivers, at the start and at each reload. */

@@ -21,7 +21,6 @@ import java.util.stream.Stream;
  * noticed. Every host that sees a change records a notice, and the history removes the duplicates by key.
  */
 public final class ChangeNotices {
-    private static final String SECURITY_ADVICE = "If you did not expect this, rotate the cluster token.";
     private static final int MAX_JOIN_NOTICES = 10;
 
     private ChangeNotices() {}
@@ -55,8 +54,7 @@ public final class ChangeNotices {
             notices.put(
                     "joined/" + member.name() + "/" + member.generation(),
                     Description.of(member.name(), member.name() + " has joined the cluster")
-                            .and("Its IP address is " + address + ".")
-                            .and(SECURITY_ADVICE));
+                            .and("Its IP address is " + address + "."));
         }
         changedSettings(change)
                 // Initial values have generation 0. Learning one is not a change, and neither is a new manager's first
@@ -124,7 +122,6 @@ public final class ChangeNotices {
                         : "The alert URL has changed";
         };
         return Description.of(setting.key().label(), summary)
-                .and("The change was made on " + setting.setBy() + ".")
-                .and(SECURITY_ADVICE);
+                .and("The change was made on " + setting.setBy() + ".");
     }
 }

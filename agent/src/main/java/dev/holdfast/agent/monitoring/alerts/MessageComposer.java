@@ -1,5 +1,7 @@
 package dev.holdfast.agent.monitoring.alerts;
 
+import java.util.Comparator;
+import dev.holdfast.agent.runtime.text.Runbooks;
 import dev.holdfast.agent.monitoring.alerts.AlertPolicy.Draft;
 import dev.holdfast.agent.monitoring.history.AlertHistory;
 import dev.holdfast.agent.monitoring.history.AlertHistory.Failover;
@@ -38,7 +40,11 @@ import java.util.stream.Stream;
  */
 final class MessageComposer {
     private static final int MAX_LINE_LENGTH = 450;
+    private static final int MAX_LIST_LENGTH = 400;
     private static final int MAX_ITEMS = 3;
+
+    /** Enough for about 30 open problems, and leaves room for the rest of the notification. */
+    private static final int MAX_OPEN_LENGTH = 1_000;
 
     /** A failover is attributed to the loss of a host unless it happened more than this long before that loss. */
     private static final Duration FAILOVER_SLACK = Duration.ofSeconds(10);
@@ -48,11 +54,20 @@ final class MessageComposer {
     private final AlertHistory history;
     private final Instant now;
 
+    /** Where this host serves the runbooks, as in {@code http://192.168.1.60:9651}. */
+    private final Optional<String> httpOrigin;
+
     /** The text of the notification. The {@code add} methods fill this list, the actions, and the three that form the receipt. */
     private final List<String> lines = new ArrayList<>();
 
-    /** The recommended actions, which end the text. */
+    /** The list of open problems, which may be longer than the other lines. Empty if there is none. */
+    private String stillOpen = "";
+
+    /** The recommended actions, which follow the other lines. */
     private final List<String> actions = new ArrayList<>();
+
+    /** The link to the runbook for the title, which ends the text. It is relative to {@link #httpOrigin}. */
+    private Optional<String> runbook = Optional.empty();
 
     private final List<Problem> announced = new ArrayList<>();
     private final List<Alert> resolved = new ArrayList<>();
@@ -60,18 +75,34 @@ final class MessageComposer {
     /** The IDs of the notices and of the failovers that the text mentions. */
     private final List<Integer> noticeIds = new ArrayList<>();
 
-    MessageComposer(Problems problems, AlertHistory history, Instant now) {
+    MessageComposer(Problems problems, AlertHistory history, Optional<String> httpOrigin, Instant now) {
         this.problems = problems;
         this.report = problems.report();
         this.history = history;
+        this.httpOrigin = httpOrigin;
         this.now = now;
     }
 
     /** Announces new problems: what has happened, what the impact is, and what to do. */
     Draft problem(List<Problem> unsent) {
         Finding main = unsent.getFirst().finding();
-        addProblems(unsent, /* hasOwnTitle= */ true);
-        return finish(AlertMessage.Kind.PROBLEM, levelOf(main), report.headline(main));
+        Headline headline = chooseHeadline(unsent);
+        boolean isAboutMain = headline.text().equals(report.headline(main));
+        addProblems(unsent, /* hasOwnTitle= */ isAboutMain);
+        String lostHosts = !isAboutMain && report.isAboutDownHost(main) ? " (" + report.headline(main) + ")" : "";
+        return finish(AlertMessage.Kind.PROBLEM, levelOf(main), headline.text() + lostHosts);
+    }
+
+    /** Chooses the title and its runbook. News of a cause must not hide that the same cause still needs a person. */
+    private Headline chooseHeadline(List<Problem> unsent) {
+        Stream<Problem> related = problems.firing().stream()
+                .filter(problem -> problem.present() && problem.finding().is(Trait.NEEDS_PERSON))
+                .filter(problem -> problem.isEffect()
+                        && unsent.stream().map(Problem::finding).anyMatch(finding -> finding.code() == problem.cause().code()));
+        Headline headline = Headline.of(
+                Stream.concat(unsent.stream(), related).map(Problem::finding).toList(), report);
+        runbook = Runbooks.linkFor(headline.finding().code());
+        return headline;
     }
 
     /** Announces one-off events other than a recovery, such as a changed setting. */
@@ -81,6 +112,7 @@ final class MessageComposer {
                 .toList();
         Event latest = notices.getLast();
         addNotices(notices);
+        runbook = Optional.of(Runbooks.CLUSTER_CHANGED).filter(_ -> latest.kind() == Event.Kind.NOTICE);
         if (notices.size() == 1) {
             // The title of a single notice becomes the notification's title, so the text need not repeat it.
             latest.description().detail().ifPresent(detail -> lines.set(0, detail));
@@ -99,11 +131,11 @@ final class MessageComposer {
         addResolved(ended);
         String title = recoveries.getLast().host() + " has recovered the Swarm";
         if (!unsent.isEmpty()) {
+            Headline headline = chooseHeadline(unsent);
             addProblems(unsent, /* hasOwnTitle= */ false);
+            String problem = headline.finding().is(Trait.SERVICE_FAULT) ? describeServices(unsent) : headline.text();
             return finish(
-                    AlertMessage.Kind.PROBLEM,
-                    levelOf(unsent.getFirst().finding()),
-                    title + describeRemainingProblems(unsent));
+                    AlertMessage.Kind.PROBLEM, levelOf(unsent.getFirst().finding()), problem + ", although " + title);
         }
         addStillOpen();
         if (ended.stream().anyMatch(MessageComposer::isAboutHost)) {
@@ -131,8 +163,8 @@ final class MessageComposer {
     }
 
     /** Returns whether the failover happened after the problem began. */
-    static boolean follows(Failover failover, Problem problem, Problems problems) {
-        return problems.report()
+    private boolean follows(Failover failover, Problem problem) {
+        return report
                 .at()
                 .minus(failover.age())
                 .isAfter(problem.since().wall().minus(FAILOVER_SLACK));
@@ -157,14 +189,16 @@ final class MessageComposer {
                             ? main.finding().detail().orElse("")
                             : main.finding().text());
         }
+        List<Failover> failovers = history.failovers().stream()
+                .filter(failover -> follows(failover, main))
+                .toList();
         if (main.finding().code() == FindingCode.HOST_UNREACHABLE) {
-            List<Failover> failovers = history.failovers().stream()
-                    .filter(failover -> follows(failover, main, problems))
-                    .toList();
             lines.add(lines.removeLast() + " " + describeVips(failovers));
             if (!report.reportsMissingLeader() && !report.presence().isIsolated()) {
                 lines.add(describeImpactOfLoss(main.finding(), hostIsDown));
             }
+        } else if (!failovers.isEmpty() && main.finding().isError() && !main.finding().is(Trait.CONFLICT)) {
+            lines.add(describeVips(failovers));
         }
         lines.addAll(describe(findings.stream()
                 .skip(1)
@@ -176,6 +210,14 @@ final class MessageComposer {
         lines.addAll(describe(report.findings()
                 .filter(finding -> finding.code() == FindingCode.RECOVERY_IN_PROGRESS)
                 .toList()));
+        // The latest notification must not suggest that an earlier problem no longer needs a person.
+        boolean stillNeedsPerson = problems.firing().stream()
+                .filter(problem -> problem.present() && problem.finding().isError())
+                .filter(problem -> problem.finding().is(Trait.NEEDS_PERSON) || problem.finding().is(Trait.ENDANGERS_DATA))
+                .anyMatch(problem -> history.open().stream().anyMatch(alert -> alert.id().equals(problem.id())));
+        if (stillNeedsPerson) {
+            addStillOpen();
+        }
         unsent.stream().map(Problem::cause).distinct().limit(MAX_ITEMS).forEach(this::addActions);
     }
 
@@ -216,7 +258,7 @@ final class MessageComposer {
         List<Alert> others = byHasReturned.getOrDefault(false, List.of());
         others.stream().limit(MAX_ITEMS).map(this::describeEnd).distinct().forEach(lines::add);
         if (others.size() > MAX_ITEMS) {
-            lines.add("Also resolved: " + list(others.stream().skip(MAX_ITEMS).map(this::describeOutcome)));
+            lines.add("Also resolved: " + list(others.stream().skip(MAX_ITEMS).map(this::describeOutcome), MAX_LIST_LENGTH));
         }
         if (hasHost) {
             lines.add(describeVips(history.failovers()));
@@ -265,10 +307,15 @@ final class MessageComposer {
                 + (alerts.size() > 1 ? " (and " + (alerts.size() - 1) + " more)" : "");
     }
 
+    /** Lists the open problems other than those that this notification announces, errors first. */
     private void addStillOpen() {
         Map<String, String> open = findOpen();
+        announced.forEach(problem -> open.remove(problem.key()));
+        Stream<String> titles = open.keySet().stream()
+                .sorted(Comparator.comparing(key -> Problem.findingOf(key).severity()))
+                .map(open::get);
         if (!open.isEmpty()) {
-            lines.add("Still open: " + list(open.values().stream()) + " Run holdfast status for details.");
+            stillOpen = "Still open: " + list(titles, MAX_OPEN_LENGTH) + " Run holdfast status for details.";
         }
     }
 
@@ -311,11 +358,11 @@ final class MessageComposer {
     private static List<String> describe(List<Finding> findings) {
         return findings.size() < MAX_ITEMS
                 ? findings.stream().map(Finding::text).toList()
-                : List.of(list(findings.stream().map(Finding::title)));
+                : List.of(list(findings.stream().map(Finding::title), MAX_LIST_LENGTH));
     }
 
-    /** Returns the end of a recovery's title, such as ", but shop_db is still down". */
-    private static String describeRemainingProblems(List<Problem> unsent) {
+    /** Sums up the faults of services that a recovery has left, as in "shop_db is still down". */
+    private static String describeServices(List<Problem> unsent) {
         List<String> names = unsent.stream()
                 .map(Problem::finding)
                 .filter(finding -> finding.is(Trait.SERVICE_FAULT))
@@ -323,16 +370,13 @@ final class MessageComposer {
                 .distinct()
                 .sorted()
                 .toList();
-        if (names.isEmpty()) {
-            return ", but problems remain";
-        }
         String subject = names.size() > MAX_ITEMS ? names.size() + " services" : TextFormat.joinWithAnd(names);
         boolean allAreDown = unsent.stream()
                 .filter(problem -> problem.finding().outage())
                 .map(problem -> problem.finding().subject())
                 .toList()
                 .containsAll(names);
-        return ", but " + subject + (names.size() == 1 ? " is" : " are") + " still "
+        return subject + (names.size() == 1 ? " is" : " are") + " still "
                 + (allAreDown ? "down" : "unhealthy");
     }
 
@@ -368,10 +412,13 @@ final class MessageComposer {
         return finding.needsCriticalAlert() ? Event.Level.ERROR : Event.Level.WARNING;
     }
 
-    /** Lists the first few titles in one sentence, and counts the rest. */
-    private static String list(Stream<String> titles) {
-        List<String> all = titles.distinct().toList();
-        int shown = Math.min(all.size(), 2 * MAX_ITEMS);
+    /** Lists in one sentence the titles that fit into the given number of characters, and counts the rest. */
+    private static String list(Stream<String> titles, int maxLength) {
+        List<String> all = titles.distinct().map(title -> Printable.truncate(title, maxLength)).toList();
+        int shown = 1;
+        while (shown < all.size() && String.join("; ", all.subList(0, shown + 1)).length() <= maxLength) {
+            shown++;
+        }
         return String.join("; ", all.subList(0, shown))
                 + (all.size() > shown ? "; and " + (all.size() - shown) + " more." : ".");
     }
@@ -380,13 +427,23 @@ final class MessageComposer {
         return sentences.distinct().collect(Collectors.joining(" "));
     }
 
+    private static String shorten(String line) {
+        return Printable.truncate(line.strip(), MAX_LINE_LENGTH);
+    }
+
     /** Builds the notification and its receipt from what the {@code add} methods have collected. */
     private Draft finish(AlertMessage.Kind kind, Event.Level level, String title) {
-        String text = Stream.concat(lines.stream().map(HostCommands::adapt), actions.stream())
-                .filter(line -> !line.isBlank())
-                .map(line -> Printable.line(Printable.truncate(line.strip(), MAX_LINE_LENGTH)))
+        String link = httpOrigin
+                .flatMap(origin -> runbook.map(path -> "\nRunbook: " + origin + path))
+                .orElse("");
+        String body = Stream.of(
+                        lines.stream().map(HostCommands::adapt).map(MessageComposer::shorten),
+                        Stream.of(HostCommands.adapt(stillOpen)),
+                        actions.stream().map(MessageComposer::shorten))
+                .flatMap(part -> part.filter(line -> !line.isBlank()).map(Printable::line))
                 .distinct()
                 .collect(Collectors.joining("\n"));
+        String text = (Printable.truncate(body, AlertMessage.MAX_TEXT_LENGTH - link.length()) + link).strip();
         List<Alert> firing = announced.stream()
                 .map(problem -> new Alert(
                         problem.id(),

@@ -1,5 +1,7 @@
 package dev.holdfast.agent.monitoring.alerts;
 
+import java.util.function.Supplier;
+import java.net.InetSocketAddress;
 import dev.holdfast.agent.monitoring.history.AlertHistory;
 import dev.holdfast.agent.monitoring.history.HistoryRecorder;
 import dev.holdfast.agent.monitoring.problems.Problems;
@@ -35,6 +37,7 @@ final class Notifier {
     private static final Duration TIMEOUT = Duration.ofSeconds(15);
 
     private final HistoryRecorder history;
+    private final Supplier<InetSocketAddress> httpAddress;
     private final Scheduler.Job job;
     private final DeliveryState state = new DeliveryState();
 
@@ -46,8 +49,9 @@ final class Notifier {
     /** Used only by the job. Null while no receiver is configured. */
     private @Nullable AlertPolicy policy;
 
-    Notifier(String name, HistoryRecorder history, Scheduler scheduler) {
+    Notifier(String name, HistoryRecorder history, Supplier<InetSocketAddress> httpAddress, Scheduler scheduler) {
         this.history = history;
+        this.httpAddress = httpAddress;
         this.job = scheduler.every(name, () -> Scheduler.UNTIL_WOKEN, this::run);
     }
 
@@ -74,7 +78,7 @@ final class Notifier {
             return;
         }
         if (policy == null) {
-            policy = new AlertPolicy(target.get().configKey(), now());
+            policy = new AlertPolicy(target.get().configKey(), httpAddress, now());
         }
         sendIfDue(policy, target.get(), problems);
     }

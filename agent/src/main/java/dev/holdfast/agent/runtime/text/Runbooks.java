@@ -11,6 +11,9 @@ public final class Runbooks {
     /** The path of the runbooks on the agent's HTTP port. */
     public static final String PATH = "/runbooks";
 
+    /** The link to the runbook for a host that has joined, or a setting that has changed. */
+    public static final String CLUSTER_CHANGED = PATH + "#cluster-changed";
+
     private Runbooks() {}
 
     /** Returns the link to a finding's runbook, relative to the agent's HTTP port. Notes have no runbook. */

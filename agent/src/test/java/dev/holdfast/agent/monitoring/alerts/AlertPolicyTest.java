@@ -160,7 +160,7 @@ class AlertPolicyTest {
         cluster.run(300, poweredOff("a", "b"), nodeDown("a"), nodeDown("b"));
 
         recoverAndAssertMessages(
-                errorFrom("c", "2 of 3 hosts are down"),
+                errorFrom("c", "Holdfast is recovering the Swarm (2 of 3 hosts are down)"),
                 warningFrom("c", "c has recovered the Swarm"),
                 resolvedFrom("a"));
     }
@@ -448,7 +448,7 @@ class AlertPolicyTest {
                 .extracting(AlertMessage::title)
                 .containsExactly(
                         "2 of 3 hosts are down",
-                        "c has recovered the Swarm, but db and job are still unhealthy",
+                        "db and job are still unhealthy, although c has recovered the Swarm",
                         "Resolved: a and b are reachable again");
         assertThat(messages.get(1).text()).contains("db is down until", "job is degraded");
     }

@@ -34,9 +34,7 @@ class ChangeNoticesTest {
                         .flatMap(change -> ChangeNotices.noticesByKey(change).values().stream()))
                 .map(Description::text)
                 .containsExactly(
-                        "The self-healing policy is now manual. The change was made on a."
-                                + " If you did not expect this, rotate the cluster token.",
-                        "The self-healing policy is now observe. The change was made on b."
-                                + " If you did not expect this, rotate the cluster token.");
+                        "The self-healing policy is now manual. The change was made on a.",
+                        "The self-healing policy is now observe. The change was made on b.");
     }
 }

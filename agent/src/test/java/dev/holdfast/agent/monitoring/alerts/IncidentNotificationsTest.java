@@ -1,5 +1,6 @@
 package dev.holdfast.agent.monitoring.alerts;
 
+import java.util.stream.IntStream;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.agent.monitoring.alerts.ScriptedCluster.Host;
@@ -448,6 +449,102 @@ class IncidentNotificationsTest {
                 .filteredOn(event -> event.kind() == Event.Kind.HOST_BACK)
                 .extracting(Event::text)
                 .containsExactly("cube03 is reachable again.");
+    }
+
+    @Test
+    void saysInTheTitleThatHoldfastIsHandlingALostQuorum() {
+        loseQuorum();
+        cluster.run(60);
+
+        assertThat(titles()).containsExactly("Holdfast is recovering the Swarm (2 of 3 hosts are down)");
+        assertThat(lastMessage().text()).endsWith("\nRunbook: http://10.0.0.3:9651/runbooks#swarm-no-leader");
+    }
+
+    @Test
+    void namesAFailedRecoveryInTheTitleAndLinksToItsRunbook() {
+        cluster.swarm().fail(Action.FORCE, "Docker answered 403: Forbidden");
+        loseQuorum();
+        cluster.run(120);
+
+        assertThat(lastMessage().title()).startsWith("Quorum recovery failed on cube03");
+        assertThat(lastMessage().text()).endsWith("\nRunbook: http://10.0.0.3:9651/runbooks#recovery-failed");
+    }
+
+    @Test
+    void doesNotHideAnIncompleteRecoveryBehindAServiceThatIsDown() {
+        cluster.swarm().deploy("db", "cube01").withData().pinnedTo("cube01");
+        cluster.run(30);
+        cluster.swarm().setStartErrors(List.of("/etc/docker/daemon.json is not valid JSON"));
+        loseQuorum();
+        cluster.run(400);
+
+        String title = "Quorum recovery on cube03 needs manual intervention";
+        assertThat(cluster.messages())
+                .filteredOn(message -> message.firing().contains("recovery-incomplete/cube03"))
+                .singleElement()
+                .satisfies(message -> assertThat(message.title()).startsWith(title));
+        assertThat(lastMessage().titleAndText()).contains(title);
+    }
+
+    /** The first alert would be resolved about a minute after the return of its host. */
+    @ParameterizedTest
+    @ValueSource(ints = {25, 35, 45, 55})
+    void announcesALostQuorumBeforeItResolvesAnEarlierAlert(int secondsAfterReturn) {
+        cube03.losePower();
+        cluster.run(120);
+        cube03.boot();
+        cluster.run(secondsAfterReturn);
+        loseQuorum();
+        cluster.run(400);
+
+        assertThat(cluster.messages().get(1).level()).as(cluster.transcript()).isEqualTo(Event.Level.ERROR);
+        assertThat(cluster.messages()).flatExtracting(AlertMessage::resolved).contains("host-unreachable/cube03");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {40, 50})
+    void doesNotCallAFailoverResolvedWhileMostHostsAreDown(int secondsAfterFailover) {
+        cube01.killAgent();
+        cluster.run(5);
+        cube01.startAgent(false);
+        cluster.run(secondsAfterFailover);
+        List.of(cube01, cube03).forEach(Host::losePower);
+        cluster.run(250);
+
+        assertThat(titles()).isNotEmpty().noneMatch(title -> title.startsWith("Resolved"));
+    }
+
+    @Test
+    void announcesThatAServiceLeftItsDataBeforeItResolvesTheLossOfItsHost() {
+        ScriptedSwarm.Service database = cluster.swarm().deploy("db", "cube03").withData();
+        cluster.run(300);
+        cube03.setPlugged(false);
+        cluster.run(50);
+        database.moveTo("cube02");
+        cluster.run(10);
+        cube03.setPlugged(true);
+        cluster.run(400);
+
+        assertThat(titles())
+                .endsWith("db was moved to cube02 without its data", "Resolved: cube03 is reachable again");
+        assertThat(lastMessage().text()).contains("\nStill open: db was moved to cube02 without its data");
+    }
+
+    @Test
+    void listsEveryOpenErrorAsStillOpen() {
+        List<String> services = IntStream.range(0, 16)
+                .mapToObj(number -> "shop_worker" + number)
+                .toList();
+        services.forEach(name -> cluster.swarm().deploy(name, "cube02").setCrashing(true));
+        cluster.run(300);
+        cube03.setPlugged(false);
+        cluster.run(40);
+        cube03.setPlugged(true);
+        cluster.run(200);
+
+        assertThat(lastMessage().title()).isEqualTo("Resolved: cube03 is reachable again");
+        assertThat(lastMessage().text())
+                .contains(services.stream().map(name -> name + " is not running").toList());
     }
 
     private void loseQuorum() {

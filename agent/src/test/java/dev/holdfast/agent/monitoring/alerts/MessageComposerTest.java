@@ -1,5 +1,6 @@
 package dev.holdfast.agent.monitoring.alerts;
 
+import java.util.Optional;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.agent.monitoring.history.Event;
@@ -80,16 +81,32 @@ class MessageComposerTest {
     @ParameterizedTest
     @MethodSource("plans")
     void describesRecoveryPlanForLostQuorum(String policy, String plan, String reason, String text) {
-        AlertMessage message = compose("""
+        AlertMessage message = composeForLostQuorum(policy, plan, reason);
+
+        assertThat(message.text()).isEqualTo(text);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            guarded | wait        | recovery-delay | The Swarm has no leader
+            guarded | wait        | planned-outage | Holdfast will recover the Swarm
+            guarded | refuse      | data-at-risk   | c cannot recover the Swarm automatically
+            manual  | wait        | recovery-delay | Recovery is waiting for you to run heal now on c
+            manual  | would-force | quorum-lost    | Recovery is waiting for you to run heal now on c
+            observe | wait        | recovery-delay | Holdfast will not recover the lost quorum
+            """)
+    void saysInTheTitleWhetherALostQuorumNeedsAPerson(String policy, String plan, String reason, String title) {
+        assertThat(composeForLostQuorum(policy, plan, reason).title()).isEqualTo(title + " (2 of 3 hosts are down)");
+    }
+
+    private AlertMessage composeForLostQuorum(String policy, String plan, String reason) {
+        return compose("""
                 {"agents": [
                   {"address": "this host", "status": {"node": "c",
                     "problems": [{"code": "swarm-no-leader", "subject": "swarm"}],
                     "swarm": {"master": true, "state": "NO_LEADER", "policy": "%s", "plan": "%s", "reason": "%s",
                       "explanation": "why", "waitingUntil": "1970-01-01T00:00:19.5Z"}}},
                   {"address": "a", "node": "a"}, {"address": "b", "node": "b"}]}""".formatted(policy, plan, reason));
-
-        assertThat(message.title()).isEqualTo("2 of 3 hosts are down");
-        assertThat(message.text()).isEqualTo(text);
     }
 
     /** Of five managers, d and e survive. The MASTER, c, is a worker, and e has the newest Raft state. */
@@ -164,7 +181,7 @@ class MessageComposerTest {
         ProblemTracker tracker = new ProblemTracker();
         tracker.update(report, NOW);
         Problems problems = tracker.update(report, NOW.plus(Duration.ofMinutes(2)));
-        var composer = new MessageComposer(problems, history.alertHistory("alerts.url"), NOW.wall());
+        var composer = new MessageComposer(problems, history.alertHistory("alerts.url"), Optional.empty(), NOW.wall());
         AlertPolicy.Draft draft = problems.firing().isEmpty() ? composer.notice() : composer.problem(problems.firing());
         return draft.message().orElseThrow();
     }

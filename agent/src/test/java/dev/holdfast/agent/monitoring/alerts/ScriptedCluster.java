@@ -1,5 +1,6 @@
 package dev.holdfast.agent.monitoring.alerts;
 
+import java.net.InetSocketAddress;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.holdfast.agent.cluster.heal.HealerStatus;
 import dev.holdfast.agent.cluster.peers.Membership;
@@ -260,7 +261,7 @@ public final class ScriptedCluster {
             List<ActionHistory.Entry> journal = world.history().entries();
             world = World.initial(now, world.config(), world.persistentState());
             journal.forEach(entry -> apply(new Observation.ActionRecorded(entry)));
-            policy = new AlertPolicy(RECEIVER, now);
+            policy = new AlertPolicy(RECEIVER, () -> new InetSocketAddress(9651), now);
             tracker.resume(history.recordStart(justBooted), now);
         }
 

@@ -1,5 +1,6 @@
 package dev.holdfast.agent.monitoring.alerts;
 
+import java.net.InetSocketAddress;
 import dev.holdfast.agent.cluster.peers.PeersStatus;
 import dev.holdfast.agent.monitoring.history.SimulatedHistory;
 import dev.holdfast.agent.monitoring.problems.ProblemTracker;
@@ -162,7 +163,7 @@ final class SimulatedCluster {
 
     /** Does the work of {@link Notifier}, without I/O. */
     private void sendIfDue(String host, Problems problems) {
-        AlertPolicy policy = policies.computeIfAbsent(host, _ -> new AlertPolicy(RECEIVER, now));
+        AlertPolicy policy = policies.computeIfAbsent(host, _ -> new AlertPolicy(RECEIVER, () -> new InetSocketAddress(9651), now));
         Optional<AlertPolicy.Draft> draft =
                 policy.evaluate(problems, history(host).alertHistory(RECEIVER), now);
         boolean receiverUnreachable = isIn(host, HostState.UNPLUGGED, HostState.ISOLATED_FROM_RECEIVER);

@@ -61,6 +61,8 @@ public record Definition(
 
         /** Someone must act on this finding itself, so it stays visible under its cause, and keeps its remedy. */
         NEEDS_PERSON,
+        /** More data can be damaged or lost until someone acts, so the finding comes first in a notification. */
+        ENDANGERS_DATA,
         /** The subject is a service that is down or degraded. All such faults of one service are one problem. */
         SERVICE_FAULT,
         /** The subject is the host name of a Swarm node. */

@@ -255,6 +255,16 @@ public record Finding(
         return title() + "." + detail().map(sentences -> " " + sentences).orElse("");
     }
 
+    /** Returns the statement that a lost quorum will not be recovered unless a person acts, if that is so. */
+    public Optional<String> blockedTitle() {
+        return render(Part.BLOCKED).stream().findFirst();
+    }
+
+    /** Returns the statement that Holdfast is handling the problem by itself, if it is. */
+    public Optional<String> handledTitle() {
+        return render(Part.HANDLED).stream().findFirst();
+    }
+
     /** Returns the statement that the problem is over, if that has been {@linkplain #CONFIRMED_OVER confirmed}. */
     public Optional<String> resolvedTitle() {
         return value(CONFIRMED_OVER).flatMap(_ -> render(Part.RESOLVED).stream().findFirst());

@@ -13,6 +13,7 @@ import static dev.holdfast.swarm.core.finding.Definition.Trait.ALWAYS_CRITICAL;
 import static dev.holdfast.swarm.core.finding.Definition.Trait.BETWEEN_HOSTS;
 import static dev.holdfast.swarm.core.finding.Definition.Trait.CONFLICT;
 import static dev.holdfast.swarm.core.finding.Definition.Trait.DISTORTS_EFFECTS;
+import static dev.holdfast.swarm.core.finding.Definition.Trait.ENDANGERS_DATA;
 import static dev.holdfast.swarm.core.finding.Definition.Trait.ENDS_RECOVERY;
 import static dev.holdfast.swarm.core.finding.Definition.Trait.EXPECTED_IN_ABSENCE;
 import static dev.holdfast.swarm.core.finding.Definition.Trait.EXPECTED_IN_ISOLATION;
@@ -57,7 +58,7 @@ public enum FindingCode implements LabeledEnum {
             """),
 
     /** Two managers each claim to be the leader of the same Swarm (split-brain). */
-    TWO_LEADERS(error().is(CONFLICT, DISTORTS_EFFECTS, NEEDS_PERSON).evidence(Evidence.LEADER), """
+    TWO_LEADERS(error().is(CONFLICT, DISTORTS_EFFECTS, NEEDS_PERSON, ENDANGERS_DATA).evidence(Evidence.LEADER), """
             title: {leaders|and} each claim to be the Swarm leader
             detail: This is brief if an old leader is stepping down. If it persists, the Swarm has a split-brain, and tasks may run twice.
             step: sudo docker node ls   # on each of them; if both still lead, keep the one with more nodes
@@ -240,6 +241,11 @@ public enum FindingCode implements LabeledEnum {
             detail if degradedServices: {degradedServices} {degradedServices|has/have} lost replicas, and a proxy may still send requests to them.
             step unless hostsLost: Check that the managers are up, and that they can reach each other on TCP port 2377.
             step if forceAdvice: {forceAdvice}   # on {runOn}
+            blocked if manualPolicyOn: Recovery is waiting for you to run heal now on {runOn}
+            blocked if observing: Holdfast will not recover the lost quorum
+            handled if forcingHost: Holdfast is recovering the Swarm
+            handled if waitForManagers: Holdfast will recover the Swarm
+            handled if otherWait: Holdfast will recover the Swarm
             resolved: The Swarm has a leader again
 
             when hostWithLeader:
@@ -332,6 +338,7 @@ public enum FindingCode implements LabeledEnum {
     RECOVERY_IN_PROGRESS(note(), """
             title: {host} is recovering the Swarm
             detail: The recovery restarts Docker and the containers on {host}.
+            handled: Holdfast is recovering the Swarm
             """),
 
     // The Swarm stays broken until someone acts on this or one of the next two, so a delay would gain nothing.
@@ -538,6 +545,7 @@ public enum FindingCode implements LabeledEnum {
 
             when recovery:
             title: {runOn} cannot recover the Swarm automatically
+            blocked: {runOn} cannot recover the Swarm automatically
             step if forceAdvice: {forceAdvice}   # on {runOn}
 
             when lacksJoinToken:
@@ -555,7 +563,7 @@ public enum FindingCode implements LabeledEnum {
     // warning, before its notification is sent. The container must be killed, because a clean shutdown writes to the
     // volume. For example, PostgreSQL writes a checkpoint from its outdated state and removes the lock file.
     /** A task has started on a volume that its predecessor was still using. It becomes a warning once one has stopped. */
-    VOLUME_SHARED(error().is(NEEDS_PERSON, ALWAYS_CRITICAL).delay(Delay.NONE), """
+    VOLUME_SHARED(error().is(NEEDS_PERSON, ENDANGERS_DATA, ALWAYS_CRITICAL).delay(Delay.NONE), """
             title: Two containers of {service} are running on the same volume
             detail: Swarm has replaced container {container} on {containerHost}, but both it and its replacement are still running.
             detail: That can corrupt the data, so verify the most recent writes afterward.
@@ -575,7 +583,7 @@ public enum FindingCode implements LabeledEnum {
     // The delay lets one notification cover a replacement that starts on the same volume, but ends before the
     // consequences are announced.
     /** A container of a stateful service was restarted by hand, and is running outside of Swarm's control. */
-    CONTAINER_LEFT_RUNNING(error().delay(Delay.SHORT).causedBy(SAME_SUBJECT, VOLUME_SHARED), """
+    CONTAINER_LEFT_RUNNING(error().is(ENDANGERS_DATA).delay(Delay.SHORT).causedBy(SAME_SUBJECT, VOLUME_SHARED), """
             title: An old container of {service} is still running on {containerHost}
             detail: Container {container} was restarted by hand, so Swarm no longer manages it.
             detail: A task that starts on {containerHost} would use the same volume, which can corrupt the data.
@@ -606,7 +614,7 @@ public enum FindingCode implements LabeledEnum {
             """),
 
     /** Swarm moved a stateful service to another host, and some of its data stayed behind. */
-    DATA_LEFT_BEHIND(error().is(SHOWN_UNDER_CAUSE).causedBy(LISTED_BY_CAUSE, oldContainers()), """
+    DATA_LEFT_BEHIND(error().is(ENDANGERS_DATA, SHOWN_UNDER_CAUSE).causedBy(LISTED_BY_CAUSE, oldContainers()), """
             title if replicated: A replica of {subject} was moved to {currentHosts|or} without its data
             title: {subject} was moved to {currentHosts|or} without its data
             detail: The old volume is on {formerHosts}.

@@ -52,6 +52,10 @@ final class Wording {
         STEP,
         /** What replaces a risky procedure wherever it is read late, or on another host; see {@link Finding#remedy}. */
         SUMMARY,
+        /** The title of the notification while a lost quorum is not recovered unless a person acts. */
+        BLOCKED,
+        /** The title of the notification while Holdfast is handling the problem by itself. */
+        HANDLED,
         /** Like the title, for the confirmed end of the problem. */
         RESOLVED
     }
