@@ -72,8 +72,8 @@ class ClientsServedTest {
                 .contains(
                         "Not tested: IP protocol 50 (ESP), which encrypted overlay networks need between the hosts (secure). To allow it in ufw, run: sudo ufw allow proto esp from NETWORK");
         doctor.lines()
-                .filter(line -> line.strip().startsWith("nft insert"))
-                .forEach(line -> owner.host().exec("sh", "-c", line));
+                .filter(line -> line.strip().startsWith("sudo nft insert"))
+                .forEach(line -> owner.host().exec("sh", "-c", line.replace("sudo ", "")));
         Await.untilEqual("the problems", LIMIT, agents.getLast()::problems, List.of());
         assertThat(owner.host().holds(VIP)).isFalse();
     }
@@ -94,9 +94,7 @@ class ClientsServedTest {
                 .lines()
                 .map(String::strip)
                 .filter(line -> line.startsWith("sudo docker"))
-                .map(line -> line.replaceFirst("^sudo ", "")
-                        .replaceAll("TARGET_PORT|PORT", "80")
-                        .replace("SERVICE", "page"))
+                .map(line -> line.replaceFirst("^sudo ", ""))
                 .forEach(command -> runUntilItSucceeds(manager, command));
 
         Await.until("the overlap to be resolved", LIMIT, () -> !agent.problems().contains("subnet-overlap"));

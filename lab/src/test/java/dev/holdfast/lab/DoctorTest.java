@@ -81,7 +81,7 @@ class DoctorTest {
                 .filter(line -> line.startsWith("    ") && !line.contains("holdfast doctor"))
                 // Skip advice that is prose instead of a command. These hosts also have no Docker to start.
                 .filter(line -> !line.endsWith(".") && !line.contains("start docker"))
-                .map(line -> line.strip().replace(" && holdfast reload", ""))
+                .map(line -> line.strip().replace("sudo ", "").replace(" && holdfast reload", ""))
                 .forEach(command -> host.exec("sh", "-c", command));
     }
 

@@ -75,7 +75,7 @@ class SideEffectsTest {
                 a.address() + "/24");
         assertThat(a.run("ip", "route", "get", "10.77.0.99").out()).contains("src " + Router.VIP + " ");
 
-        a.exec("sh", "-c", remedy(a, config, "vip-is-source").orElseThrow());
+        a.exec("sh", "-c", remedy(a, config, "vip-is-source").orElseThrow().replace("sudo ", ""));
 
         lab.awaitSoleOwner(a, Router.VIP, LIMIT);
         assertThat(a.run("ip", "route", "get", "10.77.0.99").out()).contains("src " + a.address() + " ");

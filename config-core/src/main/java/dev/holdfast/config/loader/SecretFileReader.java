@@ -146,7 +146,7 @@ final class SecretFileReader {
         Path file = Path.of(path);
         try {
             if (Files.getPosixFilePermissions(file).stream().anyMatch(GROUP_OR_OTHER_ACCESS::contains)) {
-                throw new UnreadableException("a file that only its owner can read: chmod 600 " + path);
+                throw new UnreadableException("a file that only its owner can read: sudo chmod 600 " + path);
             }
         } catch (NoSuchFileException e) {
             throw UnreadableException.inaccessible("a file that exists");

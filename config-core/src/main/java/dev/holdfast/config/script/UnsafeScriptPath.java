@@ -230,7 +230,7 @@ public record UnsafeScriptPath(Path path, ScriptWritePolicy writers, String desc
         // In a sticky directory, users cannot replace each other's files. A link has no permissions.
         boolean writeBitsApply = type != S_IFLNK && !(type == S_IFDIR && (mode & S_ISVTX) != 0);
         if (writeBitsApply && (mode & S_IWOTH) != 0) {
-            return writableBy(path, ScriptWritePolicy.EVERYBODY, "any user", "chmod o-w ");
+            return writableBy(path, ScriptWritePolicy.EVERYBODY, "any user", "sudo chmod o-w ");
         }
         if (intAttribute(attributes, "uid") != 0) {
             String owner = Files.getOwner(path, LinkOption.NOFOLLOW_LINKS).getName();
@@ -250,11 +250,11 @@ public record UnsafeScriptPath(Path path, ScriptWritePolicy writers, String desc
                         "the user " + owner + " can change " + path,
                         "keep scripts in a directory that only root can write to, such as /usr/local/bin"));
             }
-            return writableBy(path, ScriptWritePolicy.GROUP, "the user " + owner, "chown -h root ");
+            return writableBy(path, ScriptWritePolicy.GROUP, "the user " + owner, "sudo chown -h root ");
         }
         if (writeBitsApply && (mode & S_IWGRP) != 0 && intAttribute(attributes, "gid") != 0) {
             Object group = Files.getAttribute(path, "unix:group", LinkOption.NOFOLLOW_LINKS);
-            return writableBy(path, ScriptWritePolicy.GROUP, "the group " + group, "chmod g-w ");
+            return writableBy(path, ScriptWritePolicy.GROUP, "the group " + group, "sudo chmod g-w ");
         }
         return Optional.empty();
     }

@@ -246,6 +246,7 @@ public final class DockerServiceGateway implements ServiceGateway {
                 .map(port -> new SwarmService.PublishedPort(
                         name(Optional.ofNullable(port.getProtocol())),
                         port.getPublishedPort(),
+                        port.getTargetPort(),
                         port.getPublishMode() != PortConfig.PublishMode.host))
                 .toList();
         return new SwarmService(

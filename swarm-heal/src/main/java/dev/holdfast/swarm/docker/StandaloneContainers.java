@@ -294,7 +294,7 @@ final class StandaloneContainers {
                         CheckResult.Kind.CONTAINER,
                         text(endpoint.getValue(), "Name"),
                         false,
-                        "container %1$s is disconnected from network %2$s; run docker restart %1$s to reconnect it"
+                        "container %1$s is disconnected from network %2$s; run sudo docker restart %1$s to reconnect it"
                                 .formatted(text(endpoint.getValue(), "Name"), text(network, "Name"))))
                 .toList();
     }

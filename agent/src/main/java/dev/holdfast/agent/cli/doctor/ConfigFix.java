@@ -16,7 +16,7 @@ record ConfigFix(Path file, boolean hocon) {
     String setKeyCommand(String instance, String key, int value) {
         if (hocon) {
             String line = "holdfast.vrrp.instances." + quoted(instance) + "." + key + " = " + value;
-            return "printf '\\n%s\\n' '" + line + "' >> " + file + " && holdfast reload";
+            return "printf '\\n%s\\n' '" + line + "' | sudo tee -a " + file + " && sudo holdfast reload";
         }
         String keyword = key.replace('-', '_');
         return "sudoedit " + file + "   # set " + keyword + " " + value + " in vrrp_instance " + instance

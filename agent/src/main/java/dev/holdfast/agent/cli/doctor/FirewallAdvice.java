@@ -86,10 +86,10 @@ final class FirewallAdvice {
         if (managedByUfw) {
             commands.add(ufwCommand(traffic, peer, inbound));
         } else if (!acceptsEverything) {
-            commands.add(iptables + " -I " + chain + " " + iptablesRule(traffic, peer, inbound));
+            commands.add("sudo " + iptables + " -I " + chain + " " + iptablesRule(traffic, peer, inbound));
         }
         if (commands.isEmpty()) {
-            return "nft list ruleset; " + iptables
+            return "sudo nft list ruleset; sudo " + iptables
                     + "-save   # if no rule drops them, check the switch or your cloud provider's firewall";
         }
         String note = inbound && needsSourceFilter(traffic)
@@ -118,7 +118,7 @@ final class FirewallAdvice {
             if (inbound && table.equals("inet firewalld")) {
                 commands.add(firewalldCommand(List.of(traffic), peer));
             } else if (isCustomTable && isInboundChain == inbound && !belongsToIptables) {
-                commands.add("nft insert rule " + chain + " " + nftRule(traffic, peer, inbound));
+                commands.add("sudo nft insert rule " + chain + " " + nftRule(traffic, peer, inbound));
             }
         }
         return commands;
@@ -140,11 +140,11 @@ final class FirewallAdvice {
                 join(required, traffic -> ufwCommand(traffic, subnet, /* inbound= */ true), " && "),
                 join(
                         required,
-                        traffic -> "nft insert rule inet filter input " + nftRule(traffic, subnet, /* inbound= */ true),
+                        traffic -> "sudo nft insert rule inet filter input " + nftRule(traffic, subnet, /* inbound= */ true),
                         " && "),
                 join(
                                 required,
-                                traffic -> "iptables -I INPUT " + iptablesRule(traffic, subnet, /* inbound= */ true),
+                                traffic -> "sudo iptables -I INPUT " + iptablesRule(traffic, subnet, /* inbound= */ true),
                                 " && ")
                         + (ipv6 ? "   # repeat with ip6tables" : ""));
     }
@@ -165,7 +165,7 @@ final class FirewallAdvice {
      */
     private static String firewalldCommand(List<RequiredTraffic> required, String peer) {
         String rules = join(required, traffic -> firewalldRule(traffic, peer), " ");
-        return "for rule in " + rules + "; do firewall-cmd \"$rule\" && firewall-cmd --permanent \"$rule\"; done"
+        return "for rule in " + rules + "; do sudo firewall-cmd \"$rule\" && sudo firewall-cmd --permanent \"$rule\"; done"
                 + "   # add --zone if the interface is not in the default zone";
     }
 
@@ -178,7 +178,7 @@ final class FirewallAdvice {
     }
 
     private static String ufwCommand(RequiredTraffic traffic, String peer, boolean inbound) {
-        String allow = inbound ? "ufw allow " : "ufw allow out ";
+        String allow = inbound ? "sudo ufw allow " : "sudo ufw allow out ";
         if (traffic.isVrrp()) {
             // Not every version of ufw supports the VRRP protocol, so the rule matches addresses instead.
             String unicastMatch = (inbound ? "from " : "to ") + peer;

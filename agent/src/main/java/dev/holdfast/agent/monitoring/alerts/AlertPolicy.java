@@ -246,12 +246,7 @@ final class AlertPolicy {
     /** Returns the URL of this host's HTTP server, without a path. It avoids the VIP, which may be what has failed. */
     private Optional<String> findHttpOrigin(Presence presence) {
         InetSocketAddress listen = httpAddress.get();
-        Stream<String> ownAddresses = presence.self().status().stream()
-                .flatMap(report -> report.network().interfaces().values().stream())
-                .flatMap(List::stream)
-                .map(cidr -> cidr.replaceFirst("/.*", ""))
-                .sorted(Comparator.comparing(address -> address.contains(":")));
-        return (listen.getAddress().isAnyLocalAddress() ? ownAddresses.findFirst() : Optional.of(listen.getHostString()))
+        return (listen.getAddress().isAnyLocalAddress() ? presence.findOwnAddress() : Optional.of(listen.getHostString()))
                 .map(host -> "http://" + (host.contains(":") ? "[" + host + "]" : host) + ":" + listen.getPort());
     }
 

@@ -61,6 +61,15 @@ public record Presence(List<Agent> agents, Instant now) {
         return agents.getFirst();
     }
 
+    /** Returns this host's IP address on the network that VRRP or the Swarm uses, preferably IPv4. It is never a VIP. */
+    public Optional<String> findOwnAddress() {
+        return self().status().stream()
+                .flatMap(report -> report.network().interfaces().values().stream())
+                .flatMap(List::stream)
+                .map(cidr -> cidr.replaceFirst("/.*", ""))
+                .min(Comparator.comparing(address -> address.contains(":")));
+    }
+
     /**
      * Returns the members that do not respond, whether that is planned or not. Agents that are only slow, incompatible
      * or not started yet are excluded.

@@ -118,7 +118,7 @@ class DoctorChecksTest {
         assertThat(findings.getFirst().text()).contains("10.0.0.1 advertises", "10.0.0.99");
         assertThat(findings.getFirst().remedy().getFirst())
                 .startsWith(
-                        "printf '\\n%s\\n' 'holdfast.vrrp.instances.VI_1.virtual-router-id = 53' >> /etc/holdfast/holdfast.conf")
+                        "printf '\\n%s\\n' 'holdfast.vrrp.instances.VI_1.virtual-router-id = 53' | sudo tee -a /etc/holdfast/holdfast.conf")
                 .contains("on all hosts; stop the BACKUPs first");
     }
 
@@ -183,9 +183,9 @@ class DoctorChecksTest {
                 .isEmpty();
         assertThat(SystemSettingsCheck.checkNetworkd("eth0", link, "[Network]\nDHCP=yes\n# " + line + "\n"))
                 .extracting(finding -> String.join("\n", finding.remedy()))
-                .containsExactly("mkdir -p /etc/systemd/network/10-lan.network.d && printf"
-                        + " '[Network]\\nKeepConfiguration=static\\n' >"
-                        + " /etc/systemd/network/10-lan.network.d/holdfast.conf && networkctl reload");
+                .containsExactly("sudo mkdir -p /etc/systemd/network/10-lan.network.d && printf"
+                        + " '[Network]\\nKeepConfiguration=static\\n' | sudo tee"
+                        + " /etc/systemd/network/10-lan.network.d/holdfast.conf && sudo networkctl reload");
         assertThat(SystemSettingsCheck.checkNetworkd("eth0", "ADMIN_STATE=unmanaged\n", ""))
                 .isEmpty();
     }

@@ -44,7 +44,7 @@ class FirewallAdviceTest {
                         "ufw status",
                         "Status: active")))
                 .startsWith(
-                        "ufw allow from 10.0.0.61 to any port 4789 proto udp   # repeat for every other Swarm node");
+                        "sudo ufw allow from 10.0.0.61 to any port 4789 proto udp   # repeat for every other Swarm node");
     }
 
     @Test

@@ -78,6 +78,43 @@ class FindingCatalogTest {
     }
 
     @Test
+    void usesSudoForEveryCommandThatNeedsIt() throws IOException {
+        String privileged = "docker|systemctl|journalctl|iptables|ip6tables|nft|nsenter|timedatectl|networkctl|chmod"
+                + "|mkdir|tee|usermod|sysctl -w|ip (?:link set|address (?:add|del))|holdfast (?!status|history)[a-z]+";
+
+        assertThat(stepsInCatalog())
+                .filteredOn(Pattern.compile("(?:^|[;&|] |\\$\\(|\\b(?:do|[Rr]un) )(?:" + privileged + ") | >>? ")
+                        .asPredicate())
+                .isEmpty();
+    }
+
+    /** The agent cannot know the values of the placeholders that are listed here. */
+    @Test
+    void hasNoPlaceholderForAValueThatIsKnown() throws IOException {
+        assertThat(stepsInCatalog().stream()
+                        .flatMap(step -> findAll(
+                                "(\\w+:? \\S*\\b(?:SERVICE|HOST|NODE|CONTAINER|ADDRESS|(?:TARGET_)?PORT|TOKEN))\\b",
+                                step)))
+                .containsOnly(
+                        "join ADDRESS", // before any host has a token
+                        "add ADDRESS", // a free IP address
+                        "status HOST", // each host in turn
+                        "token TOKEN",
+                        "target: TARGET_PORT", // of a port that is not published
+                        "mapping \"{port}:TARGET_PORT");
+    }
+
+    @Test
+    void letsThePageTellCommandsFromSentences() throws IOException {
+        String page = Files.readString(Path.of("src/main/resources/dev/holdfast/agent/api/http/status.html"));
+        Pattern command =
+                Pattern.compile(findAll("const COMMAND = /(.*)/;", page).findFirst().orElseThrow());
+
+        assertThat(stepsInCatalog())
+                .allMatch(step -> command.matcher(step).find() != step.matches("[A-Z{].*"));
+    }
+
+    @Test
     void keepsItsValuesInJson() throws IOException {
         Finding finding = Finding.of(FindingCode.NO_FAULT_TOLERANCE, Finding.SWARM)
                 .with("managers", 3)
@@ -151,6 +188,11 @@ class FindingCatalogTest {
                         ClusterReport.Agent.responding(
                                 Optional.of("b"), ReportCodec.readPeerReport("b", report.toString()), 0)),
                 Instant.EPOCH);
+    }
+
+    private static List<String> stepsInCatalog() throws IOException {
+        return findAll("(?m)^ *step(?: \\w+ \\w+)?: (.+)", Files.readString(CATALOG))
+                .toList();
     }
 
     private static Set<String> namesInCatalog() throws IOException {

@@ -222,7 +222,7 @@ class ScriptRunnerTest {
 
         assertThat(run(command, LONG_TIMEOUT))
                 .isEqualTo(new ScriptResult.Unsafe(
-                        "not run as root: any user can change " + script + "; chmod o-w " + script));
+                        "not run as root: any user can change " + script + "; sudo chmod o-w " + script));
         assertThat(run(shellCommand(script + " >/dev/null"), LONG_TIMEOUT)).isInstanceOf(ScriptResult.Unsafe.class);
 
         // The same script may run as an unprivileged user, or if the policy lets everybody write to it.

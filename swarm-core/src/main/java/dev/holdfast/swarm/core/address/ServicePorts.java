@@ -109,7 +109,7 @@ final class ServicePorts {
     static List<PublishedPort> comparedInHostMode(SwarmService service, World world) {
         return world.addressTracking().comparedPorts().stream()
                 .map(port -> new PublishedPort("tcp", port, /* ingress= */ false))
-                .filter(port -> service.ports().contains(port) && !claimsAddress(service, world))
+                .filter(port -> service.publishesInHostMode(port.port()) && !claimsAddress(service, world))
                 .toList();
     }
 
@@ -131,7 +131,7 @@ final class ServicePorts {
     /** Returns the IDs of the nodes whose task for the port is stopping or starting, while another node serves it. */
     private static Stream<String> nodesReplacingTask(PublishedPort port, World world) {
         Set<String> serviceIds = AddressClaims.services(world)
-                .filter(service -> service.ports().contains(port))
+                .filter(service -> service.publishesInHostMode(port.port()))
                 .map(SwarmService::id)
                 .collect(Collectors.toSet());
         List<SwarmTask> tasks = world.workload().orElseThrow().tasks().stream()

@@ -108,15 +108,30 @@ public record SwarmService(
         }
     }
 
+    /** Returns whether the service publishes the TCP port in host mode, whatever its target. */
+    public boolean publishesInHostMode(int tcpPort) {
+        return ports.stream().anyMatch(port -> port.isHostModeTcp() && port.port() == tcpPort);
+    }
+
     /**
      * A port that is published to clients outside the Swarm.
      *
      * @param protocol {@code tcp}, {@code udp} or {@code sctp}
      * @param port the port on the nodes, 1 to 65535
+     * @param target the port in the container
      * @param ingress whether every node serves the port through the routing mesh; otherwise only nodes with a task
      *     do
      */
-    public record PublishedPort(String protocol, int port, boolean ingress) {}
+    public record PublishedPort(String protocol, int port, int target, boolean ingress) {
+        /** Creates a port that has the same number in the container. */
+        public PublishedPort(String protocol, int port, boolean ingress) {
+            this(protocol, port, port, ingress);
+        }
+
+        public boolean isHostModeTcp() {
+            return !ingress && protocol.equals("tcp");
+        }
+    }
 
     /** Returns the value of the label with which the service's containers claim VIPs. */
     public Optional<String> addressLabel() {

@@ -98,7 +98,7 @@ public final class Advice {
                         "Run holdfast history and sudo journalctl -u docker to find out why the repair is needed so often.";
                     case STATE_NOT_SAVED -> forForce(reason).orElseThrow();
                     case CONTAINER_LEFT_RUNNING ->
-                        "Before you update or move the service, run sudo docker kill CONTAINER on its host. Do not use docker stop, because a clean shutdown can overwrite newer data.";
+                        "Before you update or move the service, kill its old container with the command that holdfast status shows. Do not use docker stop, because a clean shutdown can overwrite newer data.";
                     case AGENT_INCOMPATIBLE -> "Install the same version of Holdfast on all hosts, one host at a time.";
                     case PEER_CHANNEL_MISSING ->
                         "Run sudo holdfast token on one host, and then sudo holdfast join ADDRESS on each of the others.";

@@ -87,7 +87,14 @@ final class DockerFindings {
         Finding finding =
                 Finding.of(FindingCode.NO_FAULT_TOLERANCE, Finding.SWARM).failingOn(missing);
         if (managers < 3) {
+            List<String> workers = world.nodes().stream()
+                    .filter(node -> !node.isManagerByRole() && node.isHealthy())
+                    .map(SwarmNode::name)
+                    .sorted()
+                    .limit(3 - managers)
+                    .toList();
             return List.of(finding.with("twoManagers", managers == 2)
+                    .with("workers", managers + workers.size() == 3 ? workers : List.of())
                     .with("oneManager", managers != 2)
                     .asNote());
         }

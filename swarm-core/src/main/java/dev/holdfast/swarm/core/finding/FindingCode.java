@@ -54,7 +54,7 @@ public enum FindingCode implements LabeledEnum {
     DUPLICATE_NAME(error().is(DISTORTS_EFFECTS), """
             title: The hosts at {addresses|and} are both named {subject}
             detail: Holdfast counts them as one host, so the loss of either can go unnoticed. The usual cause is a cloned disk.
-            step: On the cloned host only, stop Holdfast, change the hostname, delete /var/lib/holdfast, and run sudo holdfast join ADDRESS --force.
+            step: On the cloned host only, stop Holdfast, change the hostname, delete /var/lib/holdfast, and run sudo holdfast join --force with the IP address of another host.
             """),
 
     /** Two managers each claim to be the leader of the same Swarm (split-brain). */
@@ -121,7 +121,7 @@ public enum FindingCode implements LabeledEnum {
             detail if master: It is advertising as MASTER, so either it runs keepalived or
             detail unless master: The host is down, Holdfast is not running on it, or
             detail: a firewall blocks the agent's port (TCP 9652 by default).
-            step: Install Holdfast on that host, open TCP port 9652, and run sudo holdfast join ADDRESS there. If the host no longer exists, remove it from the Swarm and from the configuration.
+            step: Install Holdfast on that host, open TCP port 9652, and run sudo holdfast join {joinAddress} there. If the host no longer exists, remove it from the Swarm and from the configuration.
 
             when noToken:
             title: {subject} has not joined the other hosts
@@ -441,12 +441,14 @@ public enum FindingCode implements LabeledEnum {
             when twoManagers:
             title: The Swarm has only two managers
             detail: If either one fails, the Swarm needs a forced recovery, which restarts the containers on the other.
-            step: To tolerate the loss of any one host, run three managers: sudo docker node promote HOST
+            step if workers: To tolerate the loss of any one host, run three managers: sudo docker node promote {workers| }
+            step unless workers: To tolerate the loss of any one host, add hosts until you can run three managers.
 
             when oneManager:
             title: The Swarm has only one manager
             detail: If that manager fails, Holdfast cannot recover the Swarm.
-            step: To tolerate the loss of any one host, run three managers: sudo docker node promote HOST
+            step if workers: To tolerate the loss of any one host, run three managers: sudo docker node promote {workers| }
+            step unless workers: To tolerate the loss of any one host, add hosts until you can run three managers.
             """),
 
     // The network between the hosts
@@ -519,10 +521,10 @@ public enum FindingCode implements LabeledEnum {
 
             when ingress:
             detail: Clients in that address range cannot use ports that are published through the ingress routing mesh.
-            step if services: sudo docker service update --publish-rm TARGET_PORT SERVICE   # for each ingress port of {services}
+            step each services: sudo docker service update --publish-rm {targets}/{protocols} {services}
             step: sudo docker network rm {subject}
             step: sudo docker network create --driver overlay --ingress --subnet {unusedSubnet} {subject}   # retry if the old network still exists
-            step if services: sudo docker service update --publish-add PORT:TARGET_PORT SERVICE   # or deploy the stacks again
+            step each services: sudo docker service update --publish-add {ports}:{targets}/{protocols} {services}
             summary: Recreate the Docker network with an unused subnet.
             """),
 
@@ -767,7 +769,7 @@ public enum FindingCode implements LabeledEnum {
     PORT_UNUSED(note(), """
             title: {subject} publishes a port on which it does not listen
             detail each checks: {checks}.
-            step: sudo docker service update --publish-rm TARGET_PORT {subject}   # if the port is not needed
+            step: If the port is not needed, remove it from the stack file and redeploy.
             """),
 
     /** A port that is published in host mode does not answer on the host that owns the VIP. */
@@ -966,7 +968,7 @@ public enum FindingCode implements LabeledEnum {
             when ports:
             title: {subject} cannot see the IP addresses of its clients
             detail: It has its own VIP, but publishes a port through the ingress routing mesh, which rewrites source addresses.
-            step each ports: Publish the port in host mode and redeploy: { target: TARGET_PORT, published: {ports}, protocol: {protocols}, mode: host }
+            step each ports: Publish the port in host mode and redeploy: { target: {targets}, published: {ports}, protocol: {protocols}, mode: host }
             """),
 
     /** Several services claim the same service VIP, but publish different ports. */
@@ -1130,14 +1132,14 @@ public enum FindingCode implements LabeledEnum {
     CONFIGURATION_MISSING(error().scope(Scope.DOCTOR), """
             title: The configuration file {subject} does not exist
             detail: If you keep it somewhere else, pass its path with -c.
-            step if keepalivedFile: holdfast init   # imports {keepalivedFile}
-            step unless keepalivedFile: holdfast init   # creates the file interactively
+            step if keepalivedFile: sudo holdfast init   # imports {keepalivedFile}
+            step unless keepalivedFile: sudo holdfast init   # creates the file interactively
             """),
 
     /** The configuration file contains a VRRP password and is readable by every user. */
     PASSWORD_READABLE(error().scope(Scope.DOCTOR), """
             title: {subject} contains a password, but is readable by all users
-            step: chmod o= {subject}
+            step: sudo chmod o= {subject}
             """),
 
     /** A program outside Docker listens on port 80 or 443, and no health check ties the VIP to it. */
@@ -1164,7 +1166,7 @@ public enum FindingCode implements LabeledEnum {
     /** The interface of a VRRP instance is administratively down, or has no link. */
     INTERFACE_DOWN(error().scope(Scope.DOCTOR), """
             title: Interface {subject} is down
-            step: ip link set {subject} up
+            step: sudo ip link set {subject} up
 
             when noCarrier:
             title: Interface {subject} has no carrier
@@ -1193,14 +1195,14 @@ public enum FindingCode implements LabeledEnum {
             when noOwnAddress:
             title: {interface} has no IP address of its own in the subnet of the VIP {vip}
             detail:
-            step: ip address add ADDRESS/{prefixLength} dev {interface}
+            step: sudo ip address add ADDRESS/{prefixLength} dev {interface}
             """),
 
     /** The host uses a VIP as the source address of its outgoing connections, so they break when the VIP moves. */
     VIP_IS_SOURCE(warning().scope(Scope.DOCTOR), """
             title: Outgoing connections from this host use the VIP {subject} as their source address
             detail: They will break at the next failover. The kernel prefers the VIP because it was added to {interface} before {ownAddress}.
-            step: sysctl -w net/ipv4/conf/{interface}/promote_secondaries=1 && ip address del {subject}/{prefixLength} dev {interface}   # the agent adds the VIP again immediately; configure it as a /32 to prevent this
+            step: sudo sysctl -w net/ipv4/conf/{interface}/promote_secondaries=1 && sudo ip address del {subject}/{prefixLength} dev {interface}   # the agent adds the VIP again immediately; configure it as a /32 to prevent this
             """),
 
     /** IPv6 router advertisements may pass a VIP's short lifetime on to clients. */
@@ -1209,7 +1211,7 @@ public enum FindingCode implements LabeledEnum {
             detail: The VIP is this host's only address in its prefix, and has a lifetime of {seconds} s.
             detail: If dnsmasq sends router advertisements for the prefix, clients inherit that lifetime and keep losing their addresses.
             step if hocon: sudoedit {file}   # set vip-lifetime = off in {instance}, then run: sudo holdfast reload
-            step unless hocon: holdfast import {file}   # switch to the converted file, and set vip-lifetime = off in {instance}
+            step unless hocon: sudo holdfast import {file}   # switch to the converted file, and set vip-lifetime = off in {instance}
             """),
 
     /** A kernel setting (sysctl) keeps the VIP from working. */
@@ -1227,7 +1229,7 @@ public enum FindingCode implements LabeledEnum {
     NETWORKD_REMOVES_VIP(warning().scope(Scope.DOCTOR), """
             title: systemd-networkd removes the VIP whenever it restarts
             detail: It manages {subject} through {file}, and deletes addresses that it did not configure.
-            step: mkdir -p {directory} && printf '[Network]\\nKeepConfiguration=static\\n' > {directory}/holdfast.conf && networkctl reload
+            step: sudo mkdir -p {directory} && printf '[Network]\\nKeepConfiguration=static\\n' | sudo tee {directory}/holdfast.conf && sudo networkctl reload
             """),
 
     /** Another router on the same network segment uses the same virtual router ID for other IP addresses. */
@@ -1241,29 +1243,29 @@ public enum FindingCode implements LabeledEnum {
     KEEPALIVED_CONFLICT(error().scope(Scope.DOCTOR), """
             title: keepalived is still enabled
             detail: After the next boot, its instance {instance} will compete for the VIP of {subject}.
-            step: systemctl disable --now keepalived
+            step: sudo systemctl disable --now keepalived
 
             when running:
             title: keepalived is running on this host, and conflicts with {subject}
             detail: Its instance {instance} also uses virtual router ID {routerId} on {interface}.
-            step: systemctl disable --now keepalived && systemctl enable --now holdfast   # this also stops everything else that keepalived does on this host
+            step: sudo systemctl disable --now keepalived && sudo systemctl enable --now holdfast   # this also stops everything else that keepalived does on this host
             """),
 
     /** Docker's socket does not exist, no daemon is listening on it, or the current user may not use it. */
     DOCKER_SOCKET_INACCESSIBLE(error().scope(Scope.DOCTOR).causedBy(ALWAYS, DOCKER_DOWN), """
             title: Docker is not running
             detail: No process is listening on {subject}.
-            step: systemctl start docker   # if it stops again, check journalctl -u docker and holdfast status
+            step: sudo systemctl start docker   # if it stops again, check sudo journalctl -u docker and holdfast status
 
             when permissionDenied:
             title: The current user does not have permission to use {subject}
             detail:
-            step: sudo holdfast doctor   # or run usermod -aG docker USER, which is equivalent to granting root access
+            step: sudo holdfast doctor   # or run sudo usermod -aG docker $USER, which is equivalent to granting root access
 
             when missing:
             title: Docker's socket {subject} does not exist
             detail: Holdfast cannot monitor or recover the Swarm without it.
-            step: systemctl start docker
+            step: sudo systemctl start docker
             """),
 
     /** A socket proxy or an authorization plugin blocks changes that Holdfast has to make through Docker's socket. */

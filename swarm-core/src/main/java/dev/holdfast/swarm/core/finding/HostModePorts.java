@@ -49,17 +49,18 @@ final class HostModePorts {
      */
     private static List<String> describeRemotePorts(SwarmSnapshot snapshot, Workload workload) {
         var tasksOf = SwarmTask.byService(workload.tasks());
-        Set<SwarmService.PublishedPort> localPorts = workload.services().stream()
+        Set<Integer> localPorts = workload.services().stream()
                 .filter(service ->
                         tasksOf.apply(service).stream().anyMatch(task -> task.isWanted() && snapshot.isOwnTask(task)))
                 .flatMap(service -> service.ports().stream())
+                .filter(SwarmService.PublishedPort::isHostModeTcp)
+                .map(SwarmService.PublishedPort::port)
                 .collect(Collectors.toSet());
         List<String> descriptions = new ArrayList<>();
         for (SwarmService service : workload.services()) {
             for (SwarmService.PublishedPort port : service.ports()) {
-                boolean hostModeTcp = !port.ingress() && port.protocol().equals("tcp");
-                if (!hostModeTcp
-                        || localPorts.contains(port)
+                if (!port.isHostModeTcp()
+                        || localPorts.contains(port.port())
                         || service.addressLabel().isPresent()) {
                     continue;
                 }

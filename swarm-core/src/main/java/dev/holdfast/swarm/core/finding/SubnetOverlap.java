@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.finding;
 
+import java.util.Comparator;
 import dev.holdfast.swarm.core.cluster.CheckResult;
 import dev.holdfast.swarm.core.cluster.OverlayNetwork;
 import dev.holdfast.swarm.core.cluster.Subnet;
@@ -24,6 +25,8 @@ public final class SubnetOverlap {
     private static final List<Subnet> REPLACEMENTS = Stream.of("10.255.0.0/24", "172.31.255.0/24", "192.168.255.0/24")
             .flatMap(cidr -> Subnet.parse(cidr).stream())
             .toList();
+
+    private record MeshPort(String service, int port, int target, String protocol) {}
 
     private SubnetOverlap() {}
 
@@ -55,10 +58,11 @@ public final class SubnetOverlap {
      */
     public static List<Finding> check(
             List<OverlayNetwork> networks, List<Subnet> local, List<SwarmService> services, boolean portsFail) {
-        List<String> meshServices = services.stream()
-                .filter(service -> service.ports().stream().anyMatch(SwarmService.PublishedPort::ingress))
-                .map(SwarmService::name)
-                .sorted()
+        List<MeshPort> meshPorts = services.stream()
+                .sorted(Comparator.comparing(SwarmService::name))
+                .flatMap(service -> service.ports().stream()
+                        .filter(SwarmService.PublishedPort::ingress)
+                        .map(port -> new MeshPort(service.name(), port.port(), port.target(), port.protocol())))
                 .toList();
         List<Subnet> taken = Stream.concat(
                         local.stream(), networks.stream().flatMap(network -> network.subnets().stream()))
@@ -77,12 +81,15 @@ public final class SubnetOverlap {
                                 .with("subnet", subnet.toString())
                                 .with("unusedSubnet", unusedSubnet)
                                 .with("ingress", network.ingress())
-                                .with("services", meshServices);
+                                .with("services", meshPorts.stream().map(MeshPort::service).toList())
+.with("ports", meshPorts.stream().map(MeshPort::port).toList())
+.with("targets", meshPorts.stream().map(MeshPort::target).toList())
+.with("protocols", meshPorts.stream().map(MeshPort::protocol).toList());
                         // The overlap does harm only if it covers this host's own address, and then only if a service
                         // uses the routing mesh (for the ingress network) or ports are failing (for any other network).
                         boolean hasThisHost =
                                 local.stream().map(Subnet::address).anyMatch(subnet::contains);
-                        boolean harms = hasThisHost && (network.ingress() ? !meshServices.isEmpty() : portsFail);
+                        boolean harms = hasThisHost && (network.ingress() ? !meshPorts.isEmpty() : portsFail);
                         findings.add(harms ? finding : finding.asNote());
                     });
         }

@@ -1234,7 +1234,7 @@ class AddressPolicyTest {
             assertThat(findings())
                     .containsExactly(
                             "note: web publishes a port on which it does not listen. Port 443 refuses connections, while another port answers."
-                                    + " | sudo docker service update --publish-rm TARGET_PORT web   # if the port is not needed");
+                                    + " | If the port is not needed, remove it from the stack file and redeploy.");
 
             nodes.forEach(node -> node.openPorts = NO_PORTS);
             runSeconds(DOWN_SECONDS);
@@ -1399,7 +1399,7 @@ class AddressPolicyTest {
                     .containsExactly(
                             "error: Docker network ingress (10.0.0.0/24) overlaps with the hosts' own network."
                                     + " Clients in that address range cannot use ports that are published through the ingress routing mesh."
-                                    + " | sudo docker service update --publish-rm TARGET_PORT SERVICE   # for each ingress port of web");
+                                    + " | sudo docker service update --publish-rm 80/tcp web");
         }
     }
 }

@@ -18,7 +18,7 @@ class SubnetOverlapTest {
     private static List<Finding> check(
             String lan, String overlay, boolean ingress, boolean meshUsed, boolean portsFail) {
         SwarmService web = new ServiceBuilder("web")
-                .ports(List.of(new SwarmService.PublishedPort("tcp", 80, meshUsed)))
+                .ports(List.of(new SwarmService.PublishedPort("tcp", 8080, 80, meshUsed)))
                 .build();
         var network = new OverlayNetwork(
                 ingress ? "ingress" : "backend",
@@ -60,10 +60,10 @@ class SubnetOverlapTest {
                         .getFirst()
                         .remedy())
                 .containsExactly(
-                        "sudo docker service update --publish-rm TARGET_PORT SERVICE   # for each ingress port of web",
+                        "sudo docker service update --publish-rm 80/tcp web",
                         "sudo docker network rm ingress",
                         "sudo docker network create --driver overlay --ingress --subnet 172.31.255.0/24 ingress"
                                 + "   # retry if the old network still exists",
-                        "sudo docker service update --publish-add PORT:TARGET_PORT SERVICE   # or deploy the stacks again");
+                        "sudo docker service update --publish-add 8080:80/tcp web");
     }
 }
