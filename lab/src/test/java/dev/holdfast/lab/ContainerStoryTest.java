@@ -155,7 +155,12 @@ class ContainerStoryTest {
         // The alert may be sent just before the recovery begins.
         assertThat(titles())
                 .map(title -> title.replace("will recover", "is recovering"))
-                .containsExactly("a is down", ONE_BACK, "Holdfast is recovering the Swarm (2 of 3 hosts are down)", REPAIRED, BOTH_BACK);
+                .containsExactly(
+                        "a is down",
+                        ONE_BACK,
+                        "Holdfast is recovering the Swarm (2 of 3 hosts are down)",
+                        REPAIRED,
+                        BOTH_BACK);
         checkHistory(
                 new ObjectMapper()
                         .readTree(hosts.holdfast().apply(survivor, "history --json"))

@@ -205,7 +205,10 @@ class IncidentTextsTest {
         step("cube02 boots", cube02::boot, 15);
         status(cube03);
         cluster.run(120);
-        finish("heal", "Holdfast is recovering the Swarm (2 of 3 hosts are down)", "shop_db is still down, although cube03 has recovered the Swarm");
+        finish(
+                "heal",
+                "Holdfast is recovering the Swarm (2 of 3 hosts are down)",
+                "shop_db is still down, although cube03 has recovered the Swarm");
         assertThat(cluster.messageCount()).isLessThanOrEqualTo(4);
     }
 
@@ -236,7 +239,10 @@ class IncidentTextsTest {
                     database.pinnedTo().withLabel(SwarmService.ABANDON_LABEL, "cube02");
                 },
                 60);
-        finish("forget-after-heal", "The Swarm has no leader (cube02 is down)", "shop_db is still down, although cube03 has recovered the Swarm");
+        finish(
+                "forget-after-heal",
+                "The Swarm has no leader (cube02 is down)",
+                "shop_db is still down, although cube03 has recovered the Swarm");
     }
 
     @Test
@@ -572,7 +578,10 @@ class IncidentTextsTest {
         assertThat(cube03.events())
                 .filteredOn(event -> event.kind() == Event.Kind.HOST_LOST)
                 .hasSize(2);
-        finish("restart-in-outage", "Holdfast is recovering the Swarm (2 of 3 hosts are down)", "shop_db is still down, although cube03 has recovered the Swarm");
+        finish(
+                "restart-in-outage",
+                "Holdfast is recovering the Swarm (2 of 3 hosts are down)",
+                "shop_db is still down, although cube03 has recovered the Swarm");
     }
 
     private void start() {

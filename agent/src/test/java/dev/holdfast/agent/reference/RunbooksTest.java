@@ -1,11 +1,11 @@
 package dev.holdfast.agent.reference;
 
-import dev.holdfast.agent.runtime.text.Runbooks;
-import java.net.URI;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.agent.runtime.text.Runbooks;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import java.io.IOException;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;

@@ -230,7 +230,10 @@ public final class ConfigHostChecks {
         if (!host.hasFile(program)) {
             warn(WarningReason.SCRIPT_MISSING, key, "this host has no file " + program);
         } else if (!host.canExecute(program)) {
-            warn(WarningReason.SCRIPT_NOT_EXECUTABLE, key, program + " is not executable; run sudo chmod +x " + program);
+            warn(
+                    WarningReason.SCRIPT_NOT_EXECUTABLE,
+                    key,
+                    program + " is not executable; run sudo chmod +x " + program);
         }
     }
 

@@ -58,7 +58,9 @@ class LeftoverContainerSoakTest {
         Message alert = awaitAlert("container-left-running/db/" + leftover);
         assertThat(messages).filteredOn(Message::critical).first().isEqualTo(alert);
         assertThat(alert.title()).isEqualTo("An old container of db is still running on h2");
-        assertThat(alert.text()).contains("Action: " + KILL.formatted(leftover) + "\nRunbook: ").doesNotContain("service update");
+        assertThat(alert.text())
+                .contains("Action: " + KILL.formatted(leftover) + "\nRunbook: ")
+                .doesNotContain("service update");
 
         // Any other container on the volume also keeps the command back.
         home.docker(

@@ -56,7 +56,8 @@ final class FirewallAdvice {
                 .with("traffic", lost.traffic().describe())
                 .with("sender", lost.from())
                 .with("receiver", lost.to())
-                .with("droppedBySender", lost.droppedBySender());
+                .with("droppedBySender", lost.droppedBySender())
+                .failingOn(lost.traffic().isOverlay() ? List.of(lost.from(), lost.to()) : List.of());
         if (isMtuMismatch) {
             return finding;
         }
@@ -140,11 +141,13 @@ final class FirewallAdvice {
                 join(required, traffic -> ufwCommand(traffic, subnet, /* inbound= */ true), " && "),
                 join(
                         required,
-                        traffic -> "sudo nft insert rule inet filter input " + nftRule(traffic, subnet, /* inbound= */ true),
+                        traffic -> "sudo nft insert rule inet filter input "
+                                + nftRule(traffic, subnet, /* inbound= */ true),
                         " && "),
                 join(
                                 required,
-                                traffic -> "sudo iptables -I INPUT " + iptablesRule(traffic, subnet, /* inbound= */ true),
+                                traffic ->
+                                        "sudo iptables -I INPUT " + iptablesRule(traffic, subnet, /* inbound= */ true),
                                 " && ")
                         + (ipv6 ? "   # repeat with ip6tables" : ""));
     }
@@ -165,7 +168,8 @@ final class FirewallAdvice {
      */
     private static String firewalldCommand(List<RequiredTraffic> required, String peer) {
         String rules = join(required, traffic -> firewalldRule(traffic, peer), " ");
-        return "for rule in " + rules + "; do sudo firewall-cmd \"$rule\" && sudo firewall-cmd --permanent \"$rule\"; done"
+        return "for rule in " + rules
+                + "; do sudo firewall-cmd \"$rule\" && sudo firewall-cmd --permanent \"$rule\"; done"
                 + "   # add --zone if the interface is not in the default zone";
     }
 

@@ -1,7 +1,5 @@
 package dev.holdfast.agent.monitoring.alerts;
 
-import java.util.function.Supplier;
-import java.net.InetSocketAddress;
 import dev.holdfast.agent.monitoring.history.AlertHistory;
 import dev.holdfast.agent.monitoring.history.DeliveryReceipt;
 import dev.holdfast.agent.monitoring.history.DeliveryReceipt.Alert;
@@ -16,6 +14,7 @@ import dev.holdfast.agent.monitoring.status.Presence;
 import dev.holdfast.swarm.core.finding.Definition.Trait;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.time.Timestamp;
+import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -23,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -213,7 +213,9 @@ final class AlertPolicy {
             return Optional.of(composer.resolved(resolved));
         }
         // 5. A failover whose cause ended too quickly to raise an alert.
-        if (groupIntervalElapsed && hasUnexplainedFailover(problems, history, gone) && mayBringGoodNews(problems, history, now)) {
+        if (groupIntervalElapsed
+                && hasUnexplainedFailover(problems, history, gone)
+                && mayBringGoodNews(problems, history, now)) {
             return Optional.of(composer.briefFailover());
         }
         // Nothing is due. Only renew the receipts that the event log is about to evict.
@@ -238,15 +240,20 @@ final class AlertPolicy {
     /** A host that has just failed only seems slow at first, because its last heartbeat is still recent. */
     private static boolean hasUnannouncedError(Problems problems, AlertHistory history) {
         return problems.all().stream()
-                .filter(problem -> problem.present() && (problem.isFiring() || problem.stage() == Problem.Stage.PENDING))
-                .filter(problem -> problem.finding().needsCriticalAlert() || problem.finding().code() == FindingCode.HOST_SLOW)
-                .anyMatch(problem -> history.open().stream().noneMatch(alert -> alert.id().equals(problem.id())));
+                .filter(problem ->
+                        problem.present() && (problem.isFiring() || problem.stage() == Problem.Stage.PENDING))
+                .filter(problem -> problem.finding().needsCriticalAlert()
+                        || problem.finding().code() == FindingCode.HOST_SLOW)
+                .anyMatch(problem ->
+                        history.open().stream().noneMatch(alert -> alert.id().equals(problem.id())));
     }
 
     /** Returns the URL of this host's HTTP server, without a path. It avoids the VIP, which may be what has failed. */
     private Optional<String> findHttpOrigin(Presence presence) {
         InetSocketAddress listen = httpAddress.get();
-        return (listen.getAddress().isAnyLocalAddress() ? presence.findOwnAddress() : Optional.of(listen.getHostString()))
+        return (listen.getAddress().isAnyLocalAddress()
+                        ? presence.findOwnAddress()
+                        : Optional.of(listen.getHostString()))
                 .map(host -> "http://" + (host.contains(":") ? "[" + host + "]" : host) + ":" + listen.getPort());
     }
 

@@ -1,7 +1,5 @@
 package dev.holdfast.agent.monitoring.alerts;
 
-import java.util.function.Supplier;
-import java.net.InetSocketAddress;
 import dev.holdfast.agent.monitoring.history.Event;
 import dev.holdfast.agent.monitoring.history.HistoryRecorder;
 import dev.holdfast.agent.monitoring.problems.Problems;
@@ -9,12 +7,14 @@ import dev.holdfast.agent.monitoring.status.AlertStatus;
 import dev.holdfast.agent.runtime.schedule.Scheduler;
 import dev.holdfast.agent.runtime.text.HostCommands;
 import dev.holdfast.config.AlertsConfig;
+import java.net.InetSocketAddress;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

@@ -121,7 +121,6 @@ public final class ChangeNotices {
                         ? "The alert URL was removed"
                         : "The alert URL has changed";
         };
-        return Description.of(setting.key().label(), summary)
-                .and("The change was made on " + setting.setBy() + ".");
+        return Description.of(setting.key().label(), summary).and("The change was made on " + setting.setBy() + ".");
     }
 }

@@ -1,7 +1,5 @@
 package dev.holdfast.agent.monitoring.alerts;
 
-import java.util.Comparator;
-import dev.holdfast.agent.runtime.text.Runbooks;
 import dev.holdfast.agent.monitoring.alerts.AlertPolicy.Draft;
 import dev.holdfast.agent.monitoring.history.AlertHistory;
 import dev.holdfast.agent.monitoring.history.AlertHistory.Failover;
@@ -16,6 +14,7 @@ import dev.holdfast.agent.monitoring.status.Presence;
 import dev.holdfast.agent.monitoring.status.SwarmReport;
 import dev.holdfast.agent.runtime.text.HostCommands;
 import dev.holdfast.agent.runtime.text.Printable;
+import dev.holdfast.agent.runtime.text.Runbooks;
 import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.swarm.core.finding.Definition.Trait;
 import dev.holdfast.swarm.core.finding.Finding;
@@ -23,6 +22,7 @@ import dev.holdfast.swarm.core.finding.FindingCode;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -98,7 +98,10 @@ final class MessageComposer {
         Stream<Problem> related = problems.firing().stream()
                 .filter(problem -> problem.present() && problem.finding().is(Trait.NEEDS_PERSON))
                 .filter(problem -> problem.isEffect()
-                        && unsent.stream().map(Problem::finding).anyMatch(finding -> finding.code() == problem.cause().code()));
+                        && unsent.stream()
+                                .map(Problem::finding)
+                                .anyMatch(finding ->
+                                        finding.code() == problem.cause().code()));
         Headline headline = Headline.of(
                 Stream.concat(unsent.stream(), related).map(Problem::finding).toList(), report);
         runbook = Runbooks.linkFor(headline.finding().code());
@@ -164,10 +167,7 @@ final class MessageComposer {
 
     /** Returns whether the failover happened after the problem began. */
     private boolean follows(Failover failover, Problem problem) {
-        return report
-                .at()
-                .minus(failover.age())
-                .isAfter(problem.since().wall().minus(FAILOVER_SLACK));
+        return report.at().minus(failover.age()).isAfter(problem.since().wall().minus(FAILOVER_SLACK));
     }
 
     /**
@@ -197,7 +197,9 @@ final class MessageComposer {
             if (!report.reportsMissingLeader() && !report.presence().isIsolated()) {
                 lines.add(describeImpactOfLoss(main.finding(), hostIsDown));
             }
-        } else if (!failovers.isEmpty() && main.finding().isError() && !main.finding().is(Trait.CONFLICT)) {
+        } else if (!failovers.isEmpty()
+                && main.finding().isError()
+                && !main.finding().is(Trait.CONFLICT)) {
             lines.add(describeVips(failovers));
         }
         lines.addAll(describe(findings.stream()
@@ -213,8 +215,10 @@ final class MessageComposer {
         // The latest notification must not suggest that an earlier problem no longer needs a person.
         boolean stillNeedsPerson = problems.firing().stream()
                 .filter(problem -> problem.present() && problem.finding().isError())
-                .filter(problem -> problem.finding().is(Trait.NEEDS_PERSON) || problem.finding().is(Trait.ENDANGERS_DATA))
-                .anyMatch(problem -> history.open().stream().anyMatch(alert -> alert.id().equals(problem.id())));
+                .filter(problem -> problem.finding().is(Trait.NEEDS_PERSON)
+                        || problem.finding().is(Trait.ENDANGERS_DATA))
+                .anyMatch(problem ->
+                        history.open().stream().anyMatch(alert -> alert.id().equals(problem.id())));
         if (stillNeedsPerson) {
             addStillOpen();
         }
@@ -258,7 +262,8 @@ final class MessageComposer {
         List<Alert> others = byHasReturned.getOrDefault(false, List.of());
         others.stream().limit(MAX_ITEMS).map(this::describeEnd).distinct().forEach(lines::add);
         if (others.size() > MAX_ITEMS) {
-            lines.add("Also resolved: " + list(others.stream().skip(MAX_ITEMS).map(this::describeOutcome), MAX_LIST_LENGTH));
+            lines.add("Also resolved: "
+                    + list(others.stream().skip(MAX_ITEMS).map(this::describeOutcome), MAX_LIST_LENGTH));
         }
         if (hasHost) {
             lines.add(describeVips(history.failovers()));
@@ -376,8 +381,7 @@ final class MessageComposer {
                 .map(problem -> problem.finding().subject())
                 .toList()
                 .containsAll(names);
-        return subject + (names.size() == 1 ? " is" : " are") + " still "
-                + (allAreDown ? "down" : "unhealthy");
+        return subject + (names.size() == 1 ? " is" : " are") + " still " + (allAreDown ? "down" : "unhealthy");
     }
 
     /** Describes how long the given failovers took, and which hosts own the VIPs unless that is clear from them. */
@@ -414,9 +418,12 @@ final class MessageComposer {
 
     /** Lists in one sentence the titles that fit into the given number of characters, and counts the rest. */
     private static String list(Stream<String> titles, int maxLength) {
-        List<String> all = titles.distinct().map(title -> Printable.truncate(title, maxLength)).toList();
+        List<String> all = titles.distinct()
+                .map(title -> Printable.truncate(title, maxLength))
+                .toList();
         int shown = 1;
-        while (shown < all.size() && String.join("; ", all.subList(0, shown + 1)).length() <= maxLength) {
+        while (shown < all.size()
+                && String.join("; ", all.subList(0, shown + 1)).length() <= maxLength) {
             shown++;
         }
         return String.join("; ", all.subList(0, shown))

@@ -1,7 +1,5 @@
 package dev.holdfast.agent.monitoring.alerts;
 
-import java.util.function.Supplier;
-import java.net.InetSocketAddress;
 import dev.holdfast.agent.monitoring.history.AlertHistory;
 import dev.holdfast.agent.monitoring.history.HistoryRecorder;
 import dev.holdfast.agent.monitoring.problems.Problems;
@@ -10,9 +8,11 @@ import dev.holdfast.agent.runtime.schedule.Scheduler;
 import dev.holdfast.config.AlertsConfig.Receiver;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.host.HealClock;
+import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

@@ -51,6 +51,11 @@ public record RequiredTraffic(String purpose, int protocol, int port, Optional<S
                 udp("Large overlay network packets", overlayPort).withLarge(true));
     }
 
+    /** Returns whether this is the traffic of the overlay networks, whose port is configurable. */
+    public boolean isOverlay() {
+        return protocol == Linux.IPPROTO_UDP && port != GOSSIP_PORT;
+    }
+
     static RequiredTraffic tcp(String purpose, int port) {
         return new RequiredTraffic(purpose, Linux.IPPROTO_TCP, port, Optional.empty(), /* large= */ false);
     }

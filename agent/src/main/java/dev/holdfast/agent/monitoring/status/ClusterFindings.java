@@ -195,8 +195,9 @@ public final class ClusterFindings {
             return Finding.of(FindingCode.AGENT_INCOMPATIBLE, host);
         }
         if (!agent.isMember()) {
-            return Finding.of(FindingCode.HOST_NOT_JOINED, host).with("master", presence.isAdvertisingAsMaster(agent))
-.with("joinAddress", presence.findOwnAddress());
+            return Finding.of(FindingCode.HOST_NOT_JOINED, host)
+                    .with("master", presence.isAdvertisingAsMaster(agent))
+                    .with("joinAddress", presence.findOwnAddress());
         }
         if (presence.isAbsencePlanned(agent)) {
             return unreachable.with("expectedBack", true).asNote();

@@ -5,8 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.holdfast.agent.monitoring.firewall.FirewallProbes;
 import dev.holdfast.agent.monitoring.firewall.RequiredTraffic;
 import dev.holdfast.swarm.core.cluster.ClusterFacts;
+import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.swarm.core.finding.FindingCode;
+import dev.holdfast.swarm.core.finding.RootCauses;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Tests the commands that {@link FirewallAdvice} suggests for firewalls that the end-to-end tests do not cover.
@@ -45,6 +51,17 @@ class FirewallAdviceTest {
                         "Status: active")))
                 .startsWith(
                         "sudo ufw allow from 10.0.0.61 to any port 4789 proto udp   # repeat for every other Swarm node");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"4789, b, 1", "7946, b, 2", "4789, c, 2"})
+    void explainsAnOverlayFaultOnlyWithOverlayPacketsOfTheSameHost(int port, String host, int rootCauses) {
+        var lost =
+                new FirewallProbes.LostPacket(RequiredTraffic.udp("packets", port), "b", "a", "10.0.0.61", true, false);
+        Finding drops = new FirewallAdvice(_ -> "").toFinding(lost);
+        Finding overlay = Finding.of(FindingCode.OVERLAY_PACKETS_LOST, host);
+
+        assertThat(RootCauses.group(List.of(drops, overlay))).hasSize(rootCauses);
     }
 
     @Test

@@ -171,7 +171,10 @@ class AlertsTest {
             }
         };
         try (Scheduler scheduler = new Scheduler()) {
-            Alerts alerts = new Alerts(new HistoryRecorder(tempDir, () -> "a", noPeers, scheduler), () -> new InetSocketAddress(9651), scheduler);
+            Alerts alerts = new Alerts(
+                    new HistoryRecorder(tempDir, () -> "a", noPeers, scheduler),
+                    () -> new InetSocketAddress(9651),
+                    scheduler);
             alerts.apply(
                     new AlertsConfig(Optional.of(webhook(Format.JSON)), Optional.of(shell("echo hush >&2; exit 7"))));
             // The command always fails. The webhook fails for the first message only.

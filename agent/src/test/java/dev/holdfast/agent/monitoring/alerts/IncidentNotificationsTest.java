@@ -1,6 +1,5 @@
 package dev.holdfast.agent.monitoring.alerts;
 
-import java.util.stream.IntStream;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.agent.monitoring.alerts.ScriptedCluster.Host;
@@ -10,6 +9,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -525,8 +525,7 @@ class IncidentNotificationsTest {
         cube03.setPlugged(true);
         cluster.run(400);
 
-        assertThat(titles())
-                .endsWith("db was moved to cube02 without its data", "Resolved: cube03 is reachable again");
+        assertThat(titles()).endsWith("db was moved to cube02 without its data", "Resolved: cube03 is reachable again");
         assertThat(lastMessage().text()).contains("\nStill open: db was moved to cube02 without its data");
     }
 
@@ -544,7 +543,8 @@ class IncidentNotificationsTest {
 
         assertThat(lastMessage().title()).isEqualTo("Resolved: cube03 is reachable again");
         assertThat(lastMessage().text())
-                .contains(services.stream().map(name -> name + " is not running").toList());
+                .contains(
+                        services.stream().map(name -> name + " is not running").toList());
     }
 
     private void loseQuorum() {

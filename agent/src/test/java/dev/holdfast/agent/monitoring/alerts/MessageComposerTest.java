@@ -1,6 +1,5 @@
 package dev.holdfast.agent.monitoring.alerts;
 
-import java.util.Optional;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.agent.monitoring.history.Event;
@@ -12,6 +11,7 @@ import dev.holdfast.agent.monitoring.status.Reports;
 import dev.holdfast.swarm.core.time.Timestamp;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;

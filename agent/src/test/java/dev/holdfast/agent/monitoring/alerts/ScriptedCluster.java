@@ -1,6 +1,5 @@
 package dev.holdfast.agent.monitoring.alerts;
 
-import java.net.InetSocketAddress;
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.holdfast.agent.cluster.heal.HealerStatus;
 import dev.holdfast.agent.cluster.peers.Membership;
@@ -61,6 +60,7 @@ import dev.holdfast.vrrp.wire.RejectReason;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;

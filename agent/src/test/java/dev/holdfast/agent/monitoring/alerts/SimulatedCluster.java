@@ -1,6 +1,5 @@
 package dev.holdfast.agent.monitoring.alerts;
 
-import java.net.InetSocketAddress;
 import dev.holdfast.agent.cluster.peers.PeersStatus;
 import dev.holdfast.agent.monitoring.history.SimulatedHistory;
 import dev.holdfast.agent.monitoring.problems.ProblemTracker;
@@ -13,6 +12,7 @@ import dev.holdfast.agent.runtime.text.JsonCodec;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.time.Timestamp;
+import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -163,7 +163,8 @@ final class SimulatedCluster {
 
     /** Does the work of {@link Notifier}, without I/O. */
     private void sendIfDue(String host, Problems problems) {
-        AlertPolicy policy = policies.computeIfAbsent(host, _ -> new AlertPolicy(RECEIVER, () -> new InetSocketAddress(9651), now));
+        AlertPolicy policy =
+                policies.computeIfAbsent(host, _ -> new AlertPolicy(RECEIVER, () -> new InetSocketAddress(9651), now));
         Optional<AlertPolicy.Draft> draft =
                 policy.evaluate(problems, history(host).alertHistory(RECEIVER), now);
         boolean receiverUnreachable = isIn(host, HostState.UNPLUGGED, HostState.ISOLATED_FROM_RECEIVER);

@@ -107,11 +107,10 @@ class FindingCatalogTest {
     @Test
     void letsThePageTellCommandsFromSentences() throws IOException {
         String page = Files.readString(Path.of("src/main/resources/dev/holdfast/agent/api/http/status.html"));
-        Pattern command =
-                Pattern.compile(findAll("const COMMAND = /(.*)/;", page).findFirst().orElseThrow());
+        Pattern command = Pattern.compile(
+                findAll("const COMMAND = /(.*)/;", page).findFirst().orElseThrow());
 
-        assertThat(stepsInCatalog())
-                .allMatch(step -> command.matcher(step).find() != step.matches("[A-Z{].*"));
+        assertThat(stepsInCatalog()).allMatch(step -> command.matcher(step).find() != step.matches("[A-Z{].*"));
     }
 
     @Test

@@ -208,7 +208,11 @@ public final class AddressFindings {
                         ingressPorts.stream()
                                 .map(SwarmService.PublishedPort::port)
                                 .toList())
-                .with("targets", ingressPorts.stream().map(SwarmService.PublishedPort::target).toList())
+                .with(
+                        "targets",
+                        ingressPorts.stream()
+                                .map(SwarmService.PublishedPort::target)
+                                .toList())
                 .with(
                         "protocols",
                         ingressPorts.stream()

@@ -58,7 +58,8 @@ public enum FindingCode implements LabeledEnum {
             """),
 
     /** Two managers each claim to be the leader of the same Swarm (split-brain). */
-    TWO_LEADERS(error().is(CONFLICT, DISTORTS_EFFECTS, NEEDS_PERSON, ENDANGERS_DATA).evidence(Evidence.LEADER), """
+    TWO_LEADERS(
+            error().is(CONFLICT, DISTORTS_EFFECTS, NEEDS_PERSON, ENDANGERS_DATA).evidence(Evidence.LEADER), """
             title: {leaders|and} each claim to be the Swarm leader
             detail: This is brief if an old leader is stepping down. If it persists, the Swarm has a split-brain, and tasks may run twice.
             step: sudo docker node ls   # on each of them; if both still lead, keep the one with more nodes
@@ -490,7 +491,7 @@ public enum FindingCode implements LabeledEnum {
     OVERLAY_PACKETS_LOST(
             error().is(ABOUT_NODE, BETWEEN_HOSTS, EXPECTED_IN_ABSENCE, EXPECTED_IN_ISOLATION)
                     .causedBy(WHOLE_SWARM, SWARM_NODE_UNHEALTHY)
-                    .causedBy(ALWAYS, FIREWALL_DROPS, LARGE_PACKETS_LOST),
+                    .causedBy(LISTED_BY_CAUSE, FIREWALL_DROPS, LARGE_PACKETS_LOST),
             """
             title: Overlay packets to or from {subject} are being dropped
             detail each checks: {checks}.

@@ -1,6 +1,5 @@
 package dev.holdfast.swarm.core.finding;
 
-import java.util.Comparator;
 import dev.holdfast.swarm.core.cluster.CheckResult;
 import dev.holdfast.swarm.core.cluster.OverlayNetwork;
 import dev.holdfast.swarm.core.cluster.Subnet;
@@ -10,6 +9,7 @@ import dev.holdfast.swarm.core.services.ServiceHealth;
 import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.World;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -81,10 +81,22 @@ public final class SubnetOverlap {
                                 .with("subnet", subnet.toString())
                                 .with("unusedSubnet", unusedSubnet)
                                 .with("ingress", network.ingress())
-                                .with("services", meshPorts.stream().map(MeshPort::service).toList())
-.with("ports", meshPorts.stream().map(MeshPort::port).toList())
-.with("targets", meshPorts.stream().map(MeshPort::target).toList())
-.with("protocols", meshPorts.stream().map(MeshPort::protocol).toList());
+                                .with(
+                                        "services",
+                                        meshPorts.stream()
+                                                .map(MeshPort::service)
+                                                .toList())
+                                .with(
+                                        "ports",
+                                        meshPorts.stream().map(MeshPort::port).toList())
+                                .with(
+                                        "targets",
+                                        meshPorts.stream().map(MeshPort::target).toList())
+                                .with(
+                                        "protocols",
+                                        meshPorts.stream()
+                                                .map(MeshPort::protocol)
+                                                .toList());
                         // The overlap does harm only if it covers this host's own address, and then only if a service
                         // uses the routing mesh (for the ingress network) or ports are failing (for any other network).
                         boolean hasThisHost =

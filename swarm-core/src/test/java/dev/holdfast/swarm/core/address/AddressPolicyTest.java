@@ -1396,10 +1396,9 @@ class AddressPolicyTest {
             runSeconds(STEADY_STATE_SECONDS);
 
             assertThat(findings())
-                    .containsExactly(
-                            "error: Docker network ingress (10.0.0.0/24) overlaps with the hosts' own network."
-                                    + " Clients in that address range cannot use ports that are published through the ingress routing mesh."
-                                    + " | sudo docker service update --publish-rm 80/tcp web");
+                    .containsExactly("error: Docker network ingress (10.0.0.0/24) overlaps with the hosts' own network."
+                            + " Clients in that address range cannot use ports that are published through the ingress routing mesh."
+                            + " | sudo docker service update --publish-rm 80/tcp web");
         }
     }
 }
