@@ -18,7 +18,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Implements {@code holdfast set} and {@code holdfast get}. The self-healing policy, the witnesses and the alert URL
+ * Implements {@code holdfast set} and {@code holdfast get}. The recovery policy, the witnesses and the alert URL
  * are shared by all hosts through the {@link MemberList}, but a host's configuration file can override them. This class
  * combines both sources into {@link EffectiveSettings} and passes each change on. It is thread-safe.
  */

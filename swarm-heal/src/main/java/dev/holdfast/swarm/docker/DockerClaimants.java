@@ -53,7 +53,12 @@ final class DockerClaimants {
 
     private DockerClaimants() {}
 
-    /** See {@link dev.holdfast.swarm.api.ServiceGateway#listClaimants}. */
+    /**
+     * Lists three kinds of container: those with the VIP label, the standalone proxies that publish a web port, and the
+     * known proxies that have stopped. See {@link dev.holdfast.swarm.api.ServiceGateway#listClaimants}.
+     *
+     * @param proxies the names of the standalone proxies that were seen running earlier
+     */
     static ApiReply<List<Claimant>> read(DockerApi api, List<String> proxies) {
         // Docker does the filtering, because other containers may publish so many ports that the list is unreadable.
         Map<String, LabeledContainer> byName = new LinkedHashMap<>();
@@ -86,7 +91,8 @@ final class DockerClaimants {
         if (missing.isEmpty()) {
             return new ApiReply.Ok<>(0);
         }
-        // Docker's filter also matches a part of a name. A container that has never run is a proxy's replacement.
+        // Docker's filter also matches a part of a name. A container that has never run is the replacement that
+        // Compose has just created, which must not be mistaken for a proxy that has crashed.
         Predicate<LabeledContainer> isProxy =
                 container -> missing.contains(name(container)) && !"created".equals(container.getState());
         return collect(api, DockerApi.filter(Map.of("name", missing)) + "&all=true", isProxy, byName);
@@ -103,8 +109,10 @@ final class DockerClaimants {
             String id = text(container.getId());
             boolean toldToStop = signals.containsKey(id) && isStopSignal(api, id, signals.get(id));
             boolean hasEnded = ENDED_STATES.contains(text(container.getState()));
-            // Without Docker's events, a crash cannot be told from "docker stop".
-            if (!hasEnded || (signalsKnown && !toldToStop)) {
+            // A container that has crashed stays in the list, so that the crash is reported. One that someone has stopped
+            // does not. Without Docker's events, the two cannot be told apart.
+            boolean hasCrashed = hasEnded && signalsKnown && !toldToStop;
+            if (!hasEnded || hasCrashed) {
                 claimants.add(toClaimant(api, container, toldToStop));
             }
         }

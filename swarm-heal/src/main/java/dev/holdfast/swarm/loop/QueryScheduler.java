@@ -24,6 +24,10 @@ import org.slf4j.LoggerFactory;
  * obsolete, or shortly after a relevant Docker event. Each query runs on its own thread, so that a slow one
  * delays no other.
  *
+ * <p>To save CPU time on an idle cluster, queries are aligned so that they run together. Intervals that are a multiple
+ * of {@link #ALIGNMENT_PERIOD} share that grid. The <em>routine</em> port probe has its own grid of one second, and its
+ * result only triggers a round if it has changed.
+ *
  * <p>Only the reconciler's thread calls {@link #startDueQueries}. Any thread may call {@link #run} and
  * {@link #runAll}, which bypass the schedule and so may overlap with a scheduled run of the same query.
  */
@@ -180,8 +184,8 @@ final class QueryScheduler {
     }
 
     /**
-     * Runs a query immediately, and returns a world that has its result. The current world may not, because the next
-     * round drops a result that no rule has requested.
+     * Runs a query immediately, and returns a private copy of the world with its result. The result is not submitted,
+     * because the next round would drop it unless a rule has requested it.
      */
     World runAndGetWorld(Query<?> query) {
         Observation.QueryCompleted<?> result = sensors.run(query, world.get());

@@ -1,9 +1,14 @@
 package dev.holdfast.vrrp.fsm;
 
 /**
- * The progress of a planned handover. The MASTER first resigns, which means that it stops advertising but keeps the
- * VIPs. When a successor appears, the router leaves MASTER and <em>lingers</em>: it keeps the VIPs until the neighbors
+ * The progress of a planned handover. The MASTER first <em>resigns</em>: it sends an advertisement with priority 0
+ * instead of its regular ones, but keeps the VIPs. When a successor appears, the router leaves MASTER and <em>lingers</em>: it keeps the VIPs until the neighbors
  * have learned the successor's MAC address.
+ *
+ * <p>The neighbors learn it from the successor's <em>announcement</em>, which is a gratuitous ARP or an unsolicited
+ * neighbor advertisement. The VIPs are released {@link VirtualRouter#LINGER_NANOS} after both the successor's first VRRP
+ * advertisement and its announcement have arrived, or after {@link VirtualRouter#ANNOUNCEMENT_TIMEOUT_NANOS} at the
+ * latest.
  */
 final class Handover {
     /** The release time while no release is scheduled. */
@@ -31,7 +36,7 @@ final class Handover {
     private long releaseAtNanos = NONE;
 
     /**
-     * Starts a handover, or updates the one in progress.
+     * Starts a new handover, unless the router has already resigned. In that case, only the fallback can change.
      *
      * @param requestedFallback the state to enter if no successor appears. If a handover is requested several times,
      *     INIT takes precedence over BACKUP, and BACKUP over MASTER
@@ -59,7 +64,7 @@ final class Handover {
         return phase == Phase.LINGERING;
     }
 
-    /** Returns whether the router stops after the handover. */
+    /** Returns whether the router stops after the latest handover. The result remains valid after {@link #end}. */
     boolean isStopping() {
         return fallbackState == VrrpState.INIT;
     }
@@ -86,7 +91,7 @@ final class Handover {
     }
 
     /** Records that the successor has announced the VIPs. */
-    void announced(long now) {
+    void announcementHeard(long now) {
         if (phase == Phase.LINGERING && !announced) {
             releaseAtNanos = Math.min(releaseAtNanos, now + VirtualRouter.LINGER_NANOS);
         }

@@ -334,7 +334,7 @@ public final class VirtualRouter {
     public void successorAnnounced(long now) {
         checkForStall(now);
         if (handover.hasResigned() || handover.isLingering()) {
-            handover.announced(now);
+            handover.announcementHeard(now);
         }
     }
 

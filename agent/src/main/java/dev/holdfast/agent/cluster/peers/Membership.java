@@ -151,7 +151,7 @@ public final class Membership {
         if (tokens.includesTokenOf(cluster)) {
             return saved;
         }
-        return isSameCluster(cluster) ? saved.carryOver(System.currentTimeMillis()) : MemberList.EMPTY;
+        return isSameCluster(cluster) ? saved.afterTokenReplacement(System.currentTimeMillis()) : MemberList.EMPTY;
     }
 
     /**
@@ -209,8 +209,8 @@ public final class Membership {
         }
         tokens = tokens.afterRebuild();
         fileUpToDate = false;
-        trustedSettings = trustedSettings.resetTo(Set.of(), System.currentTimeMillis());
-        store(list().resetTo(verifiedMembers, System.currentTimeMillis()));
+        trustedSettings = trustedSettings.afterTokenRotation(Set.of(), System.currentTimeMillis());
+        store(list().afterTokenRotation(verifiedMembers, System.currentTimeMillis()));
         LOG.warn(
                 "Peers: the old cluster token was removed, so the member list was reset to: {}",
                 new TreeSet<>(verifiedMembers));

@@ -114,7 +114,7 @@ public final class ChangeNotices {
     private static Description describe(ClusterSetting setting) {
         String summary = switch (setting.key()) {
             case UNKNOWN -> "A cluster-wide setting has changed";
-            case POLICY -> "The self-healing policy is now " + setting.value();
+            case POLICY -> "The recovery policy is now " + setting.value();
             case WITNESSES -> "The witnesses have changed: " + setting.value();
             case ALERTS ->
                 setting.value().equals(EffectiveSettings.OFF)

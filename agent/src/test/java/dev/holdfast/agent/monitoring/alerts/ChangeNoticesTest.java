@@ -34,7 +34,7 @@ class ChangeNoticesTest {
                         .flatMap(change -> ChangeNotices.noticesByKey(change).values().stream()))
                 .map(Description::text)
                 .containsExactly(
-                        "The self-healing policy is now manual. The change was made on a.",
-                        "The self-healing policy is now observe. The change was made on b.");
+                        "The recovery policy is now manual. The change was made on a.",
+                        "The recovery policy is now observe. The change was made on b.");
     }
 }

@@ -6,8 +6,10 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * A host's report of a container that uses, or has used, the local data that a service's next task needs. It is usually
- * one that Swarm has replaced or given up. Two containers that write to the same data can corrupt it.
+ * A host's report of one container that uses, or has used, the local data that a service's next task needs. For example,
+ * the old task of a database may still be shutting down when Swarm starts its replacement. Two containers that write to
+ * the same data can corrupt it. Users can prevent that by wrapping their server in {@code flock}, which is the
+ * <em>lock</em> that the states refer to.
  *
  * @param containerId the short ID of that container, or the placeholder {@code CONTAINER} if the ID is malformed
  */
@@ -19,7 +21,7 @@ public record SharedVolume(String serviceId, String containerId, State state) {
      */
     private static final Pattern SHORT_ID = Pattern.compile("[0-9a-f]{12}");
 
-    /** What the container is doing, most urgent first. Several states can apply to one container. */
+    /** What the container is doing, most urgent first. If several states apply, there is a report for each. */
     public enum State {
         /** It is running beside its replacement, and no lock keeps the two apart. */
         OVERLAPPING,

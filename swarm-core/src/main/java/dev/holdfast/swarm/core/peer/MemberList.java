@@ -17,7 +17,8 @@ import java.util.stream.Stream;
  *
  * <p>Every agent keeps a replica, and {@linkplain #merge merges} the other agents' replicas into it. The result does
  * not depend on the order of the merges (the list is a state-based CRDT), so any host can make a change even while
- * others are down. The list is immutable, and each change returns a copy.
+ * others are down. Only a full list depends on the order, because it keeps the entries that arrived first. The list is
+ * immutable, and each change returns a copy.
  *
  * <p>When two replicas disagree about an entry, the one with the higher <em>generation</em> wins. For a setting, the
  * generation is the time of the change. For a host or a VIP, it counts the additions and removals: a host has
@@ -109,8 +110,8 @@ public record MemberList(
     }
 
     /**
-     * Returns the list to continue with after a cluster token (the agents' shared secret) was retired. It contains the
-     * named members, the VIPs and the settings.
+     * Returns the list to continue with after a rotation of the cluster token (the agents' shared secret), in which
+     * the hosts accepted both tokens for a while and then retired the old one. It contains the named members, the VIPs and the settings.
      *
      * <p>Anyone who had the old token could have forged an entry with the maximum generation, which no later change
      * could override. The members therefore restart at generation 1, and implausibly high generations of VIPs and
@@ -118,7 +119,7 @@ public record MemberList(
      *
      * @param epochMillis the current time; a setting keeps its generation unless that lies in the future
      */
-    public MemberList resetTo(Set<String> names, long epochMillis) {
+    public MemberList afterTokenRotation(Set<String> names, long epochMillis) {
         List<Member> keptMembers = members().stream()
                 .filter(member -> names.contains(member.name()))
                 .map(member -> new Member(
@@ -138,16 +139,18 @@ public record MemberList(
     }
 
     /**
-     * Returns the list to continue with when a host's token is replaced outright instead of being rotated. It contains
-     * the VIPs and the settings, but no members.
+     * Returns the list to continue with when a host's token is replaced in a single step instead of being rotated. It
+     * contains the VIPs and the settings, but no members. The signing of advertisements starts over too, because its
+     * key is derived from the token.
      *
      * <p>The old settings may have been forged with a leaked token, so every change under the new token must win over
      * them. Their generations, which are times in milliseconds, are therefore divided by 1000. That preserves their
-     * order among hosts, and keeps them above the initial values, which have generation 0. A signed setting keeps its
-     * generation, because an earlier signed version could otherwise be replayed over it.
+     * order among hosts, and keeps them above the initial values, which have generation 0. A setting that has a
+     * {@linkplain ClusterSetting#proof proof} from a manager keeps its generation, because an earlier version with a
+     * proof could otherwise be replayed over it.
      */
-    public MemberList carryOver(long epochMillis) {
-        MemberList reset = resetTo(Set.of(), epochMillis);
+    public MemberList afterTokenReplacement(long epochMillis) {
+        MemberList reset = afterTokenRotation(Set.of(), epochMillis);
         List<ClusterSetting> demoted = reset.settings.stream()
                 .map(old -> old.proof().isPresent()
                         ? old
@@ -156,6 +159,7 @@ public record MemberList(
         return new MemberList(List.of(), Signing.OFF, reset.addresses, demoted);
     }
 
+    /** Lowers a generation that lies in the future. Any proof is dropped, because it covers the generation. */
     private static ClusterSetting resetIfInFuture(ClusterSetting setting, long epochMillis) {
         if (setting.generation() <= epochMillis) {
             return setting;

@@ -76,7 +76,7 @@ class MemberListTest {
     }
 
     private static MemberList afterTokenChange(MemberList list) {
-        return list.resetTo(/* names= */ Set.of(), /* epochMillis= */ 1_000);
+        return list.afterTokenRotation(/* names= */ Set.of(), /* epochMillis= */ 1_000);
     }
 
     @Test

@@ -43,7 +43,7 @@ final class VipLifetime {
     private static long renewAfterNanos(InstanceSpec spec) {
         long lifetimeNanos = spec.vipLifetime().toNanos();
         long intervalNanos = spec.advertisementInterval().toNanos();
-        long extraAdvertisements = spec.downTimerAdvertisements() - RouterSettings.DEFAULT_DOWN_TIMER_ADVERTISEMENTS;
+        int extraAdvertisements = spec.downTimerAdvertisements() - RouterSettings.DEFAULT_DOWN_TIMER_ADVERTISEMENTS;
         long masterDownNanos = TimerMath.masterDownNanos(spec.version(), spec.priority(), intervalNanos)
                 + extraAdvertisements * intervalNanos;
         return Math.clamp(lifetimeNanos - 3 * masterDownNanos, lifetimeNanos / 3, lifetimeNanos * 2 / 3);
