@@ -35,7 +35,7 @@ final class SwarmTrial {
     /**
      * The cluster that a trial starts with.
      *
-     * @param hold the value of {@code swarm.heal.hold}
+     * @param recoveryDelay the value of {@code swarm.heal.hold}
      * @param proxies whether each agent reaches Docker through a {@link SwarmTrial#proxy proxy}
      * @param served whether a {@link ServiceClient} and its services run during the trial
      */

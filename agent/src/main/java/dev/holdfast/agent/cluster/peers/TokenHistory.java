@@ -68,7 +68,7 @@ record TokenHistory(Set<String> written, Set<String> accepted, Set<String> retir
         return union;
     }
 
-    private static Set<String> without(Set<String> ids, Set<String> removed) {
-        return ids.stream().filter(id -> !removed.contains(id)).collect(Collectors.toSet());
+    private static Set<String> without(Set<String> first, Set<String> second) {
+        return first.stream().filter(id -> !second.contains(id)).collect(Collectors.toSet());
     }
 }

@@ -205,8 +205,11 @@ public final class ProblemTracker {
         }
         Duration delay = presence.isMajorityMissing() ? QUORUM_DELAY : ERROR_DELAY;
         boolean confirmed = problems.values().stream()
- .anyMatch(problem -> Transition.isLostQuorum(problem.finding()) && problem.since().hasReachedAge(QUORUM_CONFIRMATION, now));
- quorumOverdue = confirmed && report.findings().anyMatch(Transition::isLostQuorum) && leaderSeenAt.filter(time -> time.hasReachedAge(delay, now)).isPresent();
+                .anyMatch(problem -> Transition.isLostQuorum(problem.finding())
+                        && problem.since().hasReachedAge(QUORUM_CONFIRMATION, now));
+        quorumOverdue = confirmed
+                && report.findings().anyMatch(Transition::isLostQuorum)
+                && leaderSeenAt.filter(time -> time.hasReachedAge(delay, now)).isPresent();
     }
 
     /**

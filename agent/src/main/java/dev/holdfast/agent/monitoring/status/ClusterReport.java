@@ -157,7 +157,7 @@ public record ClusterReport(
             return reportsDifferentSwarm()
                     || swarm().map(SwarmReport::lastPoll)
                             // A daemon that is slow, or that denies access to its socket, may well be voting.
- .filter(poll -> poll.fault().stream().allMatch(ConnectionFault.NOT_RUNNING::equals))
+                            .filter(poll -> poll.fault().stream().allMatch(ConnectionFault.NOT_RUNNING::equals))
                             .flatMap(SwarmReport.LastPoll::state)
                             .filter(state -> state.isOutOfOrder() || state == SwarmState.LOCKED)
                             .isPresent();

@@ -1,9 +1,9 @@
 package dev.holdfast.agent.monitoring.whatif;
 
-import dev.holdfast.agent.runtime.text.TextFormat;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.holdfast.agent.monitoring.status.AddressGroup;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
+import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.config.TrackerKind;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.Placements;

@@ -166,7 +166,9 @@ class MembershipTest {
         MemberList stale = MemberList.EMPTY.set(SettingKey.POLICY, "guarded", "z", now - 60_000);
         MemberList current = stale.set(SettingKey.POLICY, "observe", "a", now);
 
-        assertThat(stale.afterTokenReplacement(now).merge(current.afterTokenReplacement(now)).settings())
+        assertThat(stale.afterTokenReplacement(now)
+                        .merge(current.afterTokenReplacement(now))
+                        .settings())
                 .map(ClusterSetting::value)
                 .containsExactly("observe");
     }

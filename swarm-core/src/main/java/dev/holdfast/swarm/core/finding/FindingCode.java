@@ -393,7 +393,7 @@ public enum FindingCode implements LabeledEnum {
             step: sudo systemctl restart docker   # stops all containers on {subject}, so pin stateful services first
             step: sudo holdfast reload   # allows {subject} to take the VIP back
             step: sudo docker service ls   # check that the services are running again
-            summary: Once all managers are back, pin your stateful services and run sudo systemctl restart docker on {subject}. This stops its containers.
+            summary: Once all managers are back, pin your stateful services, check with sudo holdfast doctor that Docker would start again, and run sudo systemctl restart docker on {subject}. This stops its containers.
             """),
 
     /** A manager across a network partition may force a new cluster, which would discard changes made on this side. */
@@ -484,7 +484,7 @@ public enum FindingCode implements LabeledEnum {
             """
             title: The overlay networks are not working on {subject}
             detail each checks: {checks}.
-            step: If the node is up, allow TCP and UDP port 7946 and UDP port 4789 between the hosts. If they are already open and no repair is in progress, restart Docker on the node, which stops its containers.
+            step: If the node is up, allow TCP and UDP port 7946 and UDP port 4789 between the hosts. If they are already open and no repair is in progress, check with sudo holdfast doctor that Docker would start again, and then restart Docker on the node, which stops its containers.
             """),
 
     /** Overlay network traffic is being dropped between two hosts. */
@@ -503,6 +503,7 @@ public enum FindingCode implements LabeledEnum {
     DOCKER_RULES_MISSING(error().is(ABOUT_NODE, EXPECTED_IN_ABSENCE, EXPECTED_IN_RECOVERY), """
             title: Docker's firewall rules are missing on {subject}
             detail each checks: {checks}.
+            step: sudo holdfast doctor   # on {subject}; continue only if Docker would start again
             step: sudo systemctl restart docker   # on {subject}; this restarts its containers
             """),
 
@@ -699,6 +700,7 @@ public enum FindingCode implements LabeledEnum {
             detail each checks: {checks}.
             step if stranded: sudo docker service update --force {subject}
             step unless stranded: sudo docker service ps --no-trunc {subject}
+            step if portAllocated: sudo holdfast doctor   # where it fails; continue only if Docker would start again
             step if portAllocated: sudo systemctl restart docker   # where it fails, if docker ps shows nothing with that port
             resolved: {subject} is running normally again
 
@@ -721,6 +723,7 @@ public enum FindingCode implements LabeledEnum {
             detail each checks: {checks}.
             step if stranded: sudo docker service update --force {subject}
             step unless stranded: sudo docker service ps --no-trunc {subject}
+            step if portAllocated: sudo holdfast doctor   # where it fails; continue only if Docker would start again
             step if portAllocated: sudo systemctl restart docker   # where it fails, if docker ps shows nothing with that port
             resolved: {subject} is running normally again
             """),
@@ -750,6 +753,7 @@ public enum FindingCode implements LabeledEnum {
             step: sudo sysctl net.ipv4.ip_forward   # on each affected host; must be 1
             step: sudo nsenter --net=/run/docker/netns/ingress_sbox sysctl net.ipv4.ip_forward   # must be 1 too, for a port in the mesh
             step: sudo iptables -S DOCKER-USER; sudo nft list ruleset   # no rule may drop forwarded packets
+            step: sudo holdfast doctor   # continue only if Docker would start again
             step: sudo systemctl restart docker   # if the firewall was reloaded; restarts the containers
             summary: Check that the service is listening on its target port, that IP forwarding is enabled, and that no firewall blocks the published port.
             """),

@@ -1124,7 +1124,7 @@ class AddressPolicyTest {
             assertThat(findings())
                     .containsExactly("error: Docker's firewall rules are missing on host1."
                             + " Port 80 of web on host1 accepts connections, but forwards none."
-                            + " | sudo systemctl restart docker   # on host1; this restarts its containers");
+                            + " | sudo holdfast doctor   # on host1; continue only if Docker would start again");
         }
 
         @Test

@@ -80,6 +80,7 @@ class ServiceFindingsTest {
                 .flatMap(Finding::remedy)
                 .containsExactly(
                         "sudo docker service ps --no-trunc web",
+                        "sudo holdfast doctor   # where it fails; continue only if Docker would start again",
                         "sudo systemctl restart docker   # where it fails, if docker ps shows nothing with that port");
     }
 
