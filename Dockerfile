@@ -7,7 +7,7 @@ WORKDIR /src
 
 # Download the dependencies in a separate layer, which stays cached until a POM changes.
 COPY .mvn .mvn
-COPY mvnw pom.xml ./
+COPY maven pom.xml ./
 COPY agent/pom.xml agent/
 COPY config-core/pom.xml config-core/
 COPY keepalived-import/pom.xml keepalived-import/
@@ -17,10 +17,10 @@ COPY swarm-core/pom.xml swarm-core/
 COPY swarm-heal/pom.xml swarm-heal/
 COPY vrrp-core/pom.xml vrrp-core/
 COPY vrrp-engine/pom.xml vrrp-engine/
-RUN ./mvnw --batch-mode --quiet -pl agent -am dependency:go-offline
+RUN ./maven --batch-mode --quiet -pl agent -am dependency:go-offline
 
 COPY . .
-RUN ./mvnw --batch-mode --quiet -pl agent -am -Dmaven.test.skip package
+RUN ./maven --batch-mode --quiet -pl agent -am -Dmaven.test.skip package
 
 FROM ${BASE_IMAGE}
 # Install curl, because hooks and track scripts often use it.

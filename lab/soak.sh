@@ -91,7 +91,7 @@ soak_fuzz() {
       >"$log" 2>&1 || status=$?
     runs=$(sed -n 's/^Done \([0-9]*\) runs.*/\1/p' "$log")
     soak_note "$status" "fuzz ${class##*.}.$method: ${runs:-no} inputs" "$log" \
-      "./mvnw -Pe2e -pl $module -am test -Dtest='$class#$method' -Dsurefire.failIfNoSpecifiedTests=false -Djazzer.hooks=true" \
+      "./maven -Pe2e -pl $module -am test -Dtest='$class#$method' -Dsurefire.failIfNoSpecifiedTests=false -Djazzer.hooks=true" \
       "$(sed -n 's/.*Test unit written to //p' "$log")"
     find "$module/src/test/resources" -type d -empty -delete
   done
@@ -119,7 +119,7 @@ soak_schedules() {
     if [ $status -ne 0 ]; then
       bad=$(grep -o -m 1 'seed [0-9]\+' "$log" | cut -d' ' -f2 || true)
       soak_note $status "simulation of $module: seed ${bad:-unknown, from $seed on}" "$log" \
-        "./mvnw -Pe2e -pl $module -am test -Dtest='$tests' -Dsurefire.failIfNoSpecifiedTests=false -Dholdfast.simulation.seed=${bad:-$seed} -Dholdfast.simulation.schedules=$([ -n "$bad" ] && echo 1 || echo "$count")"
+        "./maven -Pe2e -pl $module -am test -Dtest='$tests' -Dsurefire.failIfNoSpecifiedTests=false -Dholdfast.simulation.seed=${bad:-$seed} -Dholdfast.simulation.schedules=$([ -n "$bad" ] && echo 1 || echo "$count")"
       return
     fi
     seed=$((seed + count))
@@ -151,7 +151,7 @@ soak_faults() {
     [[ $ran != 0\ passed,\ 0\ failed,* ]] || { status=1; ran="no test ran; is any tagged soak?"; }
     if [ $status -ne 0 ]; then
       soak_note $status "faults, round $rounds: $ran" "$log" \
-        "./mvnw -Pe2e test -Dgroups='soak & !swarm-matrix & !week' -Dholdfast.tests.left-out=fuzz"
+        "./maven -Pe2e test -Dgroups='soak & !swarm-matrix & !week' -Dholdfast.tests.left-out=fuzz"
       return
     fi
   done
@@ -175,7 +175,7 @@ soak_attack() {
   [[ $ran != 0\ passed,\ 0\ failed,* ]] || { status=1; ran="no test ran; is any tagged attack?"; }
   cat "$table"
   soak_note $status "attack: $ran" "$log" \
-    "./mvnw -Pe2e test -pl lab -am -Dgroups=attack -Dholdfast.tests.left-out=fuzz -Dholdfast.attack.seconds=$seconds"
+    "./maven -Pe2e test -pl lab -am -Dgroups=attack -Dholdfast.tests.left-out=fuzz -Dholdfast.attack.seconds=$seconds"
 }
 
 # Resumes where the previous run stopped. Failed tests are retried once no postponed tests are left.

@@ -22,7 +22,7 @@ jobs:
           distribution: temurin
           java-version: 25
           cache: maven
-      - run: ./mvnw --batch-mode --no-transfer-progress -Pcoverage verify
+      - run: ./maven --batch-mode --no-transfer-progress -Pcoverage verify
       - uses: actions/upload-artifact@v4
         with:
           name: coverage

@@ -21,7 +21,7 @@ class ScriptUsageTest {
     private static final List<String> SCRIPTS =
             List.of("dev", "lab/soak.sh", "deploy/tar/install.sh", "deploy/release/install.sh");
     private static final List<String> FIRST_STEPS =
-            List.of("mvnw", ".mvn/find-jdk", "bin/id", "bin/apt-get", "bin/docker", "bin/git", "bin/mktemp");
+            List.of("maven", ".mvn/find-jdk", "bin/id", "bin/apt-get", "bin/docker", "bin/git", "bin/mktemp");
 
     @TempDir
     private Path root;

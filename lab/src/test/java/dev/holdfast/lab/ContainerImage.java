@@ -98,8 +98,8 @@ final class ContainerImage {
         Path directory = engine.host().directory();
         ReadmeContainer.unpackBaseImage(ROOT);
         Command.run(LONG, List.of("env", "--chdir=" + ROOT, "sh", "-ec", """
-                ./mvnw --quiet -pl agent -am dependency:go-offline
-                maven=$(./mvnw --batch-mode --version | sed -n 's/^Maven home: //p')
+                ./maven --quiet -pl agent -am dependency:go-offline
+                maven=$(./maven --batch-mode --version | sed -n 's/^Maven home: //p')
                 cp -a target/debian/container $0
                 mkdir -p $0/root/.m2 $0/usr/lib/jvm
                 cp -rL "$maven" $0/maven
