@@ -698,7 +698,14 @@ public final class VirtualRouter {
     private void stepDown(long now, long intervalNanos, TransitionReason reason) {
         // If sending has failed so far, this could be the first advertisement to arrive. The other MASTER might then
         // yield too, which would leave no MASTER at all.
-        if (settings.higherPrioritySendAdvertisement() && reason != TransitionReason.NOT_HEARD) {
+        boolean mayBeHeardFirst = reason == TransitionReason.NOT_HEARD;
+        // A BACKUP adopts the interval of the last advertisement. If the other MASTER's is much longer, the BACKUP
+        // would
+        // time out before hearing it again, take over, and mislead the next BACKUP in the same way when it yields.
+        boolean wouldMisleadBackups = settings.version() == VrrpVersion.V3
+                && intervalNanos
+                        >= RouterSettings.DEFAULT_DOWN_TIMER_ADVERTISEMENTS * settings.advertisementIntervalNanos();
+        if (settings.higherPrioritySendAdvertisement() && !mayBeHeardFirst && !wouldMisleadBackups) {
             sendAdvertisement(now);
         }
         adoptInterval(intervalNanos);

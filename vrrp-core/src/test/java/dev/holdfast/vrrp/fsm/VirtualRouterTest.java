@@ -41,6 +41,22 @@ class VirtualRouterTest {
         assertThat(router.state()).isEqualTo(VrrpState.MASTER);
     }
 
+    @ParameterizedTest
+    @CsvSource({"1, 1", "2, 1", "3, 0", "6, 0"})
+    void sendsFinalAdvertisementUnlessTheWinnerHasAMuchLongerInterval(int winnerSeconds, int advertisements) {
+        VirtualRouter router = started(v3(100));
+        long takeover = router.deadlineNanos();
+        router.timerExpired(takeover);
+        actions.clear();
+
+        advertisement(router, takeover + MILLI, 150, winnerSeconds * SECOND);
+
+        assertThat(router.state()).isEqualTo(VrrpState.BACKUP);
+        assertThat(actions)
+                .filteredOn(VrrpAction.SendAdvertisement.class::isInstance)
+                .hasSize(advertisements);
+    }
+
     @Test
     void staysBackupUntilHealthIsKnownOrMasterIsGone() {
         VirtualRouter router = started(v3(150));
