@@ -53,7 +53,8 @@ class SilentOutagesSoakTest {
     private void duplicateOverlayAddress() {
         m1.docker("network", "create", "--driver", "overlay", "--attachable", "net");
         createService(m2, "shop");
-        m3.docker("run", "--detach", "--name", "solo", "--network", "net", Dockerd.IMAGE, "/bin/busybox", "sleep", "1d");
+        m3.docker(
+                "run", "--detach", "--name", "solo", "--network", "net", Dockerd.IMAGE, "/bin/busybox", "sleep", "1d");
         m3.docker("kill", "solo");
         Swarm.setAvailability(m1, "m3", "pause");
         assertThat(m3.dockerSucceeds("start", "solo")).isFalse();
@@ -127,10 +128,14 @@ class SilentOutagesSoakTest {
     private void expectAlert(String key, Duration limit, String... text) {
         Instant start = Instant.now();
         softly.assertThatCode(() -> {
-                    AlertReceiver.Message alert = Await.value("an alert about " + key, limit, () -> notifications.stream()
-                            .filter(message -> message.critical() && message.firing().contains(key))
-                            .findFirst()
-                            .orElse(null));
+                    AlertReceiver.Message alert = Await.value(
+                            "an alert about " + key,
+                            limit,
+                            () -> notifications.stream()
+                                    .filter(message -> message.critical()
+                                            && message.firing().contains(key))
+                                    .findFirst()
+                                    .orElse(null));
                     System.out.println("alert about " + key + " after " + start.until(Instant.now()));
                     assertThat(alert.text()).contains(text);
                 })

@@ -61,10 +61,10 @@ class ReportTest {
         assertThat(Table.of(REPORT)).isEqualTo("""
                 holdfast 1.0.0 and keepalived 2.2.7, 2026-11-20T23:00:00Z, kernel 6.18.1, 2 cores, load 0.25 before and 1.50 after (quick run)
 
-                                    holdfast  keepalived  ratio  goal
+                                   holdfast  keepalived  ratio  goal
                 a figure whose title is longer than all its columns, and that must not widen them
-                  p50, ms              0.500        1.25  0.400  not above keepalived's  met
-                  gone after, s         4.02       never      -  at most 4.50            met
+                  p50, ms             0.500        1.25  0.400  not above keepalived's  met
+                  gone after, s        4.02       never      -  at most 4.50            met
                   wrong failovers         1           0      -  0                       missed
 
                 given, gone after, keepalived: still there after 12 s

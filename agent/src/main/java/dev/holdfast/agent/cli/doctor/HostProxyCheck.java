@@ -49,7 +49,7 @@ public final class HostProxyCheck {
                 .flatMap(table -> HostInspector.readFile(proc.resolve(table)).stream())
                 .flatMap(table -> LISTENER.matcher(table).results())
                 .filter(socket -> Claimant.WEB_PORTS.contains(port(socket)))
-                .sorted(Comparator.comparing(HostProxyCheck::port))
+                .sorted(Comparator.comparingInt(HostProxyCheck::port))
                 .flatMap(socket -> findProgram(proc, socket.group(2)).stream()
                         .filter(program -> !DOCKER_PROGRAMS.contains(program))
                         .map(program -> Finding.of(FindingCode.PROXY_NOT_TRACKED, program)
