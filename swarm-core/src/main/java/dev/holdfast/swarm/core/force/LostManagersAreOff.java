@@ -12,10 +12,11 @@ import dev.holdfast.swarm.core.world.PollRequest;
 import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
-import java.util.LinkedHashMap;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 
 /**
  * Allows a forced recovery only if the <em>fence check</em> confirms that every lost manager is powered off. The fence
@@ -69,8 +70,9 @@ public final class LostManagersAreOff implements OverridableCondition {
         if (command.isEmpty() || !world.policy().forcesAutomatically()) {
             return Optional.empty();
         }
-        // After a rejoin, a host has two entries in the node list, but it is checked only once.
-        Map<Endpoint, Query.CheckFence.LostManager> lost = new LinkedHashMap<>();
+        // After a rejoin, a host has two entries in the node list, but it is checked only once. The hosts are sorted,
+        // because Docker lists them in random order, and a result only counts for an equal query.
+        Map<Endpoint, Query.CheckFence.LostManager> lost = new TreeMap<>(Comparator.comparing(Endpoint::toString));
         for (Manager manager : world.membership().others()) {
             boolean isThisHost = world.nodeId()
                     .filter(id -> ManagerProbes.isSameHost(manager, id, world))
