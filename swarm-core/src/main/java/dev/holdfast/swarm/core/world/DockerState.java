@@ -15,17 +15,8 @@ import java.util.Optional;
  *     the same {@link SwarmState} and node id, and agree on whether the manager is shutting down
  * @param leaderSeenAt when a poll last showed a leader, or when this agent started if none has
  * @param lastLeaderId the node id of the last leader that this agent observed
- * @param leaderRegainedAt when a poll first showed a leader, after this agent had started or had seen none for
- *     {@link #LEADER_GAP}
  */
-public record DockerState(
-        Optional<Timed<PollResult>> lastPoll,
-        Timestamp leaderSeenAt,
-        Optional<String> lastLeaderId,
-        Timestamp leaderRegainedAt) {
-
-    /** Longer than an election, and long enough for another manager to force a new cluster with the default settings. */
-    static final Duration LEADER_GAP = Duration.ofSeconds(30);
+public record DockerState(Optional<Timed<PollResult>> lastPoll, Timestamp leaderSeenAt, Optional<String> lastLeaderId) {
 
     /** A normal shutdown takes up to about 20 s, so wait much longer before treating a manager as stuck. */
     private static final Duration MANAGER_STOP_TIMEOUT = Duration.ofSeconds(90);
@@ -107,21 +98,10 @@ public record DockerState(
                 : completed.receivedAt();
         Timed<PollResult> next = new Timed<>(completed.value(), completed.requestedAt(), completed.receivedAt(), since);
         if (latest.state() == SwarmState.HAS_LEADER) {
-            Timestamp now = completed.receivedAt();
             return new DockerState(
-                    Optional.of(next),
-                    now,
-                    latest.leader().map(Manager::id),
-                    hadLeaderWithin(LEADER_GAP, now) ? leaderRegainedAt : now);
+                    Optional.of(next), completed.receivedAt(), latest.leader().map(Manager::id));
         }
-        return new DockerState(Optional.of(next), leaderSeenAt, lastLeaderId, leaderRegainedAt);
-    }
-
-    /** Also checks the wall clock, because the monotonic clock can stand still while a virtual machine is suspended. */
-    boolean hadLeaderWithin(Duration time, Timestamp now) {
-        return lastLeaderId.isPresent()
-                && leaderSeenAt.isYoungerThan(time, now)
-                && leaderSeenAt.wall().plus(time).isAfter(now.wall());
+        return new DockerState(Optional.of(next), leaderSeenAt, lastLeaderId);
     }
 
     private boolean continuesLastPoll(SwarmSnapshot latest, Timestamp now) {

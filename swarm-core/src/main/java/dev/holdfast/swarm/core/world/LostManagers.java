@@ -112,7 +112,8 @@ public record LostManagers(
         }
         // Docker reports a manager that has been evicted from Raft as a worker.
         if (snapshot.state() == SwarmState.WORKER && !lost.isEmpty() && !evicted) {
-            boolean hadLeader = hadLastingLeaderWithin(EVICTION_WINDOW, world);
+            boolean hadLeader = world.docker().lastLeaderId().isPresent()
+                    && world.docker().leaderSeenAt().isYoungerThan(EVICTION_WINDOW, world.now());
             return new LostManagers(lost, hadLeaderUntil, true, hadLeader, superseded);
         }
         if (snapshot.state() == SwarmState.HAS_LEADER && snapshot.cluster().isPresent()) {
@@ -138,21 +139,9 @@ public record LostManagers(
         List<LostManager> stillLost = findLostManagers(snapshot, world);
         // Once a lost manager is back, the current leader may stem from its forced recovery, and proves nothing about
         // the old quorum.
-        boolean quorumWorks = returned.isEmpty() && hadLastingLeaderWithin(DockerState.LEADER_GAP, world);
-        Instant leaderUntil = quorumWorks ? estimateLeaderUntil(stillLost, now) : hadLeaderUntil;
+        Instant leaderUntil = returned.isEmpty() ? estimateLeaderUntil(stillLost, now) : hadLeaderUntil;
         Optional<Superseded> recentNotice = superseded.filter(notice -> notice.isRecent(now));
         return new LostManagers(stillLost, leaderUntil, false, false, recentNotice);
-    }
-
-    /**
-     * Returns whether this node has recently had a leader that lasted longer than an eviction takes. A leader that only
-     * reappears briefly does not show that the quorum kept working: a frozen leader answers as the leader for some
-     * seconds after it resumes, and managers that reconnect together can elect one just before they are evicted.
-     */
-    private static boolean hadLastingLeaderWithin(Duration time, World world) {
-        DockerState docker = world.docker();
-        return docker.hadLeaderWithin(time, world.now())
-                && docker.leaderRegainedAt().hasReachedAge(EVICTION_WINDOW, docker.leaderSeenAt());
     }
 
     /**

@@ -127,33 +127,6 @@ class SupersededQuorumTest {
         assertWarningEverywhere(warns ? OUTDATED_STATE : NO_WARNING);
     }
 
-    /**
-     * A frozen leader keeps answering as the leader for some seconds after it resumes. Managers that reconnect or boot
-     * together can also elect a leader before they are evicted.
-     */
-    @ParameterizedTest
-    @CsvSource({"false, false", "false, true", "true, false", "true, true"})
-    void doesNotWarnAboutLeaderThatOnlyReappearedBrieflyAfterForce(boolean rebooted, boolean evicted) {
-        workThenPowerOff(/* workingSeconds= */ 4, /* offSeconds= */ 60);
-        if (rebooted) {
-            builder.restartAgent();
-        }
-        builder.withLeader(leader(1), manager(2), unreachable(3)).runSeconds(25);
-        if (evicted) {
-            builder.withDocker(SwarmState.WORKER).runSeconds(20);
-        }
-        reuniteAfterForceByM3(/* secondsAgo= */ evicted ? 66 : 46);
-        assertWarningEverywhere(NO_WARNING);
-    }
-
-    @Test
-    void warnsIfQuorumResumedAndKeptWorkingAfterForce() {
-        workThenPowerOff(/* workingSeconds= */ 4, /* offSeconds= */ 60);
-        builder.runSeconds(WORKING_SECONDS);
-        reuniteAfterForceByM3(/* secondsAgo= */ WORKING_SECONDS + 21);
-        assertWarningEverywhere(SPLIT_BRAIN);
-    }
-
     @Test
     void doesNotWarnIfLostManagerNeverForced() {
         builder.runSeconds(WORKING_SECONDS);
