@@ -152,7 +152,7 @@ final class FakeVrrpEngine implements VrrpEngineApi {
                 /* resignationsSent= */ 0,
                 /* resignationsReceived= */ 0,
                 Map.of(RejectReason.AUTH_DATA, 3L),
-                /* refused= */ List.of(),
+                /* rejectedSenders= */ List.of(),
                 List.of(new VipConflict(spec.addresses().getFirst().address(), "02:00:00:00:00:07", Instant.EPOCH)),
                 /* conflictsFound= */ 1,
                 Optional.of(new ClockDifference(IpAddress.parse("10.0.0.61"), -3600)),
