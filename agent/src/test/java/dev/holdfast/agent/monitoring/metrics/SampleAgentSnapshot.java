@@ -130,7 +130,7 @@ final class SampleAgentSnapshot {
                 /* resignationsSent= */ 1,
                 /* resignationsReceived= */ 2,
                 Map.of(RejectReason.AUTH_DATA, 5L),
-                /* refused= */ List.of(),
+                /* rejectedSenders= */ List.of(),
                 List.of(new VipConflict(IpAddress.parse("10.0.0.70"), "02:00:00:00:00:07", Instant.EPOCH)),
                 /* conflictsFound= */ 2,
                 /* clock= */ Optional.empty(),
