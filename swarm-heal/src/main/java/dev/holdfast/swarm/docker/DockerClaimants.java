@@ -155,12 +155,10 @@ final class DockerClaimants {
 
     private static Claimant toClaimant(DockerApi api, LabeledContainer container, boolean toldToStop) {
         Map<String, String> labels = orEmpty(container.getLabels());
-        // Strip the registry, the namespace, and the tag or digest.
-        String image = text(container.getImage()).replaceFirst("^.*/", "").replaceFirst("[:@].*", "");
         Optional<String> label = Optional.ofNullable(labels.get(Claimant.LABEL)).map(DockerJson::text);
         List<Claimant.Binding> bindings = bindings(container);
-        String composeServiceOrImage = labels.getOrDefault("com.docker.compose.service", image);
-        String service = text(labels.getOrDefault("com.docker.swarm.service.name", composeServiceOrImage));
+        String composeServiceOrName = labels.getOrDefault("com.docker.compose.service", name(container));
+        String service = text(labels.getOrDefault("com.docker.swarm.service.name", composeServiceOrName));
         return new Claimant(
                 name(container),
                 service,

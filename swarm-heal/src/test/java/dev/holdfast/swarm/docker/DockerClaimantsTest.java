@@ -37,7 +37,7 @@ class DockerClaimantsTest {
             String ports =
                     port == 0 ? "" : "{\"IP\": \"0.0.0.0\", \"PublicPort\": %d, \"Type\": \"tcp\"}".formatted(port);
             byte[] listed = """
-                    [{"Id": "id", "Names": ["/app/link", "/traefik"], "State": "%s", "Ports": [%s]}]
+                    [{"Id": "id", "Names": ["/app/link", "/traefik"], "Image": "web:1", "State": "%s", "Ports": [%s]}]
                     """.formatted(state, ports).getBytes(StandardCharsets.UTF_8);
             docker.handle("/containers/json", exchange -> {
                 try (exchange) {
@@ -57,6 +57,7 @@ class DockerClaimantsTest {
                             .map(container -> container.state() + " " + container.probedPorts())
                             .collect(Collectors.joining()))
                     .isEqualTo(expected);
+            assertThat(reply.value()).extracting(Claimant::service).isSubsetOf("traefik");
         } finally {
             docker.stop();
         }

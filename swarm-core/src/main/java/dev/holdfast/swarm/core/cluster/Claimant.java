@@ -11,7 +11,7 @@ import java.util.stream.Stream;
  * container that publishes one of the {@link #WEB_PORTS}, or did so before it stopped.
  *
  * @param name the container's name
- * @param service the name of the container's Swarm service, or else of its Compose service or its image
+ * @param service the name of the container's Swarm service or Compose service, or else its own name
  * @param taskId the Swarm task ID; empty for a standalone container
  * @param label the label's raw value, a comma-separated list of VIPs
  * @param inherited whether the label comes from the image, whose author must not be able to claim a VIP
