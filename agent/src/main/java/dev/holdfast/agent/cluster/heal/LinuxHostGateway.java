@@ -89,9 +89,13 @@ public final class LinuxHostGateway implements HostGateway {
 
     @Override
     public Optional<String> runFenceCheck(List<String> command, String name, String address) {
+        return runFenceCheck(command, name, address, FENCE_CHECK_TIMEOUT);
+    }
+
+    static Optional<String> runFenceCheck(List<String> command, String name, String address, Duration timeout) {
         List<String> arguments = new ArrayList<>(command);
         arguments.addAll(List.of(name, address));
-        ScriptResult outcome = run(arguments, FENCE_CHECK_TIMEOUT);
+        ScriptResult outcome = run(arguments, timeout);
         if (outcome.isSuccess()) {
             return Optional.empty();
         }

@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -55,6 +56,22 @@ class LinuxHostGatewayTest {
         assertThat(reply)
                 .isEqualTo(new ApiReply.Failed<>(
                         ConnectionFault.COMMAND_FAILED, "/bin/sh -c uname >&2; exit 3: exit status 3"));
+    }
+
+    @Test
+    void confirmsOnlyTheHostForWhichTheFenceCheckSucceeds() {
+        List<String> check = List.of("/bin/sh", "-c", "test \"$1 $2\" = 'm2 10.0.0.2'", "is-powered-off");
+
+        assertThat(host.runFenceCheck(check, "m2", "10.0.0.2")).isEmpty();
+        assertThat(host.runFenceCheck(check, "m3", "10.0.0.3")).contains("exit status 1");
+    }
+
+    @Test
+    void treatsAHangingFenceCheckAsFailedEvenIfItSucceedsWhenStopped() {
+        List<String> check = List.of("/bin/sh", "-c", "trap 'exit 0' TERM; sleep 60 & wait");
+
+        assertThat(LinuxHostGateway.runFenceCheck(check, "m2", "10.0.0.2", Duration.ofMillis(500)))
+                .contains("killed after 500 ms");
     }
 
     @Test
