@@ -68,7 +68,7 @@ record HealNowCommand(Output output) implements Subcommand {
             case COMPLETE ->
                 reportSuccess(
                         "The Swarm has recovered, and " + outcome.host()
-                                + " is its leader. The services are restarting; run 'docker service ls' to follow their progress.");
+                                + " is its leader. The services are restarting; run 'sudo docker service ls' to follow their progress.");
             case RESTART_DUE ->
                 reportSuccess(leader + ". To complete the recovery, Holdfast is about to restart Docker, which also"
                         + " restarts Holdfast's container. To follow the progress, run: holdfast status");

@@ -46,7 +46,7 @@ record KeepalivedSwitch(Output output, Systemctl systemctl) {
                         + (rolledBack
                                 ? "so keepalived was restored to its previous state"
                                 : "and keepalived could not be restored")
-                        + ". For details, run: systemctl status holdfast keepalived");
+                        + ". For details, run: sudo systemctl status holdfast keepalived");
             }
         }
         output.out()

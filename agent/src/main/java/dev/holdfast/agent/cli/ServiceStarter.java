@@ -36,7 +36,7 @@ record ServiceStarter(Output output, KeepalivedSwitch.Systemctl systemctl) {
         }
         boolean started = systemctl.succeeds("enable holdfast") && systemctl.succeeds("restart holdfast");
         if (!started) {
-            return output.reportFailure("Holdfast failed to start. For details, run: systemctl status holdfast");
+            return output.reportFailure("Holdfast failed to start. For details, run: sudo systemctl status holdfast");
         }
         output.out().println("Holdfast is running. To check the cluster, run: holdfast status");
         return ExitCode.DONE;

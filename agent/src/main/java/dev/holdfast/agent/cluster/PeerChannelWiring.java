@@ -170,8 +170,8 @@ public final class PeerChannelWiring implements AutoCloseable {
     public Membership membership() throws ControlException {
         if (messenger.isDisabled()) {
             throw new ControlException(
-                    "no-token: this host is not part of a cluster yet; run holdfast token on one host, and holdfast"
-                            + " join on the others");
+                    "no-token: this host is not part of a cluster yet; run sudo holdfast token on one host, and sudo"
+                            + " holdfast join with that host's address on the others");
         }
         return membership;
     }

@@ -85,7 +85,7 @@ public interface WitnessProbe {
             // connected to the other managers' network.
             String detail = result.detail() + ", but not over the interface of "
                     + swarmAddress.get().getHostAddress()
-                    + ", which the Swarm uses; choose a witness on that network with holdfast set witnesses";
+                    + ", which the Swarm uses; choose a witness on that network with sudo holdfast set witnesses ADDRESS";
             return new ProbeResult(witness, Outcome.ELSEWHERE, detail);
         }
 

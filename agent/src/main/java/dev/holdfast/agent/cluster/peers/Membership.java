@@ -332,7 +332,7 @@ public final class Membership {
         String name = requireEntry(withHost, host, address).name();
         if (runningAgents().contains(name)) {
             throw new ControlException("host-running: Holdfast is still running on " + name
-                    + ". Stop it first, and then run holdfast forget on another host");
+                    + ". Stop it first, and then run sudo holdfast forget " + name + " on another host");
         }
         store(withHost.forget(name));
         requireChanged(!list().hasMember(name));
@@ -363,7 +363,7 @@ public final class Membership {
                         || (address.isPresent() && entry.details().hasAddress(address.get())))
                 .max(Comparator.comparing(Member::isMember))
                 .orElseThrow(() -> new ControlException("unknown-host: " + host
-                        + " is not a cluster member. To remove a Swarm node, use docker node rm"));
+                        + " is not a cluster member. To remove a Swarm node, use sudo docker node rm"));
     }
 
     private boolean isRouterOrSeed(InetAddress address) {
@@ -388,8 +388,8 @@ public final class Membership {
                 .toList();
         if (!nonMembers.isEmpty()) {
             throw new ControlException("not-joined: " + String.join(", ", nonMembers)
-                    + " takes part in VRRP but is not a cluster member. Run holdfast join on that host, or"
-                    + " run holdfast forget here if it no longer exists");
+                    + " takes part in VRRP but is not a cluster member. Join that host to the cluster, or"
+                    + " run sudo holdfast forget " + nonMembers.getFirst() + " here if it no longer exists");
         }
         List<String> unreachable = list().members().stream()
                 .map(Member::name)
@@ -397,8 +397,8 @@ public final class Membership {
                 .toList();
         if (!unreachable.isEmpty()) {
             throw new ControlException("host-unreachable: " + String.join(", ", unreachable)
-                    + " is unreachable. Start Holdfast on that host, or run holdfast forget here if it no"
-                    + " longer exists");
+                    + " is unreachable. Start Holdfast on that host, or run sudo holdfast forget "
+                    + unreachable.getFirst() + " here if it no longer exists");
         }
         store(list().advanceSigningTo(MemberList.Signing.STARTED));
     }

@@ -97,7 +97,7 @@ final class OperationEvents {
         if (entry.operation() instanceof Operation.Force force && force.hasUnnamedVolumes()) {
             Description text = Description.of(
                             self, self + " kept the old anonymous volumes of its tasks in stopped containers")
-                    .and("List them with docker ps -a -f label=" + ServiceGateway.KEPT_LABEL
+                    .and("List them with sudo docker ps -a -f label=" + ServiceGateway.KEPT_LABEL
                             + ". The label's value is the command that deletes them.");
             return List.of(
                     event, new LocalEvent(LocalEvent.Phase.ONE_OFF, Event.Kind.ACTED, key + "/volumes", text, age));

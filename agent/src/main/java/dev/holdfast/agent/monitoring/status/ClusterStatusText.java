@@ -145,7 +145,7 @@ public final class ClusterStatusText {
                 + TextFormat.table(
                         List.of("SERVICE", "STATE", "REPLICAS", "HOSTS", "DATA"),
                         list.services().stream().map(ClusterStatusText::serviceRow))
-                + (list.omitted() > 0 ? "... and " + list.omitted() + " more (see docker service ls)\n" : "");
+                + (list.omitted() > 0 ? "... and " + list.omitted() + " more (see sudo docker service ls)\n" : "");
     }
 
     private static List<String> serviceRow(ServiceList.Service service) {

@@ -138,7 +138,8 @@ public final class RemoveOldNodeRule implements Rule {
         return new Plan.Refuse(
                 Reason.LABELS_WOULD_BE_LOST,
                 detail
-                        + "; copy the labels with sudo docker node update --label-add, or discard them with sudo docker node rm "
+                        + "; copy each label with sudo docker node update --label-add KEY=VALUE " + successor.id()
+                        + ", or discard them with sudo docker node rm "
                         + node.id());
     }
 

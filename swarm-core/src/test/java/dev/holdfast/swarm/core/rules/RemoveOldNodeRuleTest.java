@@ -271,7 +271,8 @@ class RemoveOldNodeRuleTest {
         observeNodes(leader(1), old, successor("ssd"));
         builder.runSeconds(TEN_MINUTES);
         assertThat(plan()).isEqualTo("refuse labels-would-be-lost");
-        assertThat(builder.plan(Rules.OLD_ENTRIES).detail().orElseThrow()).contains("docker node rm m3");
+        assertThat(builder.plan(Rules.OLD_ENTRIES).detail().orElseThrow())
+                .contains("--label-add KEY=VALUE " + successor().id() + ",", "docker node rm m3");
 
         observeNodes(leader(1), old, successor("db", "ssd"));
         assertThat(plan()).isEqualTo("remove m3 stale-node-entry");
