@@ -50,7 +50,8 @@ class ManualPolicyTest {
                                 + " The tasks of the lost hosts are not replaced."
                                 + " Holdfast will not force a new cluster by itself, because the policy on h3 is manual.",
                         "Action: Forcing a new cluster restarts Docker, and risks split-brain if the other managers are still running. If they are really down, and not just isolated by a network partition,"
-                                + " force one with sudo holdfast heal now   # on h3");
+                                + " force one:",
+                        "Action: sudo holdfast heal now   # on h3");
         Await.until(
                 "only the policy to prevent a forced recovery",
                 LIMIT,

@@ -273,6 +273,8 @@ final class AlertPolicy {
         return problems.firing().stream()
                 .filter(problem ->
                         problem.present() && !openIds.contains(problem.id()) && !mayStemFromIsolation(problem, now))
+                // A warning may have got its cause after it fired, and would be sent with the remedy of that cause.
+                .filter(problem -> !problem.isEffect() || problem.finding().alertsUnderCause())
                 .toList();
     }
 
@@ -282,7 +284,11 @@ final class AlertPolicy {
      */
     private List<Alert> trackGone(Problems problems, AlertHistory history, Timestamp now) {
         Presence presence = problems.report().presence();
+        // This host's own return is outdated if it may be cut off from the others again.
+        String ownLoss =
+                Problem.key(FindingCode.HOST_UNREACHABLE, presence.self().name());
         Stream<Alert> missed = history.missedReturns().stream()
+                .filter(event -> !(inMinority && event.key().equals(ownLoss)))
                 .map(event -> new Alert(
                         event.key(),
                         event.description().title(),

@@ -63,8 +63,8 @@ final class MessageComposer {
     /** The list of open problems, which may be longer than the other lines. Empty if there is none. */
     private String stillOpen = "";
 
-    /** The recommended actions, which follow the other lines. */
-    private final List<String> actions = new ArrayList<>();
+    /** The remedies, which follow the other lines. Each has all of its steps, even if another one shares some. */
+    private final List<List<String>> actions = new ArrayList<>();
 
     /** The link to the runbook for the title, which ends the text. It is relative to {@link #httpOrigin}. */
     private Optional<String> runbook = Optional.empty();
@@ -404,8 +404,7 @@ final class MessageComposer {
         cause.withVisibleEffects()
                 .filter(finding -> finding.equals(cause)
                         || (finding.code() != cause.code() && !finding.is(Trait.THREATENS_REDUNDANCY)))
-                .flatMap(finding -> HostCommands.adapt(finding.remedyForNotification(), finding).stream())
-                .forEach(step -> actions.add("Action: " + step));
+                .forEach(finding -> actions.add(HostCommands.adapt(finding.remedyForNotification(), finding)));
     }
 
     private String self() {
@@ -444,11 +443,13 @@ final class MessageComposer {
                 .flatMap(origin -> runbook.map(path -> "\nRunbook: " + origin + path))
                 .orElse("");
         String body = Stream.of(
-                        lines.stream().map(HostCommands::adapt).map(MessageComposer::shorten),
+                        lines.stream()
+                                .map(HostCommands::adapt)
+                                .map(MessageComposer::shorten)
+                                .distinct(),
                         Stream.of(HostCommands.adapt(stillOpen)),
-                        actions.stream().map(MessageComposer::shorten))
+                        actions.stream().distinct().flatMap(List::stream).map(step -> shorten("Action: " + step)))
                 .flatMap(part -> part.filter(line -> !line.isBlank()).map(Printable::line))
-                .distinct()
                 .collect(Collectors.joining("\n"));
         String text = (Printable.truncate(body, AlertMessage.MAX_TEXT_LENGTH - link.length()) + link).strip();
         List<Alert> firing = announced.stream()

@@ -287,8 +287,8 @@ public final class ProblemTracker {
             // From an isolated host everything looks broken, so it only reports the isolation itself.
             return finding.code() != FindingCode.HOST_UNREACHABLE;
         }
-        boolean deservesOwnAlert = finding.isError() || finding.is(Trait.ALERTS_UNDER_CAUSE);
-        return problem.isEffect() && !(deservesOwnAlert && problem.cause().leavesVisible(finding));
+        return problem.isEffect()
+                && !(finding.alertsUnderCause() && problem.cause().leavesVisible(finding));
     }
 
     /** Returns how long the problem must last before it fires. */

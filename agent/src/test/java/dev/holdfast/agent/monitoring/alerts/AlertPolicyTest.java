@@ -72,6 +72,22 @@ class AlertPolicyTest {
                 resolvedFrom("a"));
     }
 
+    /** The warning fires shortly before the leftover container appears, and is still waiting to be sent. */
+    @Test
+    void doesNotSendAWarningWithTheRemedyOfALaterCause() {
+        Fault leftover = new SimulatedCluster.Reported(Finding.of(FindingCode.CONTAINER_LEFT_RUNNING, "db/1")
+                .with("service", "db")
+                .failingOn(List.of("db")));
+        cluster.run(80, UNPINNED_DATA_WARNING);
+        cluster.run(45, UNPINNED_DATA_WARNING, NO_MASTER_ERROR);
+        cluster.run(10, UNPINNED_DATA_WARNING, NO_MASTER_ERROR, leftover, problem(FindingCode.RECOVERY_FAILED, "a"));
+        cluster.run(ENOUGH_FOR_ANY_ALERT, UNPINNED_DATA_WARNING);
+
+        assertThat(cluster.recover())
+                .noneMatch(message -> message.text().contains("docker kill"))
+                .anyMatch(message -> message.title().startsWith("db is not permanently pinned"));
+    }
+
     private static Fault endedOverlap(String subject) {
         return new SimulatedCluster.Reported(Finding.of(FindingCode.VOLUME_SHARED, subject)
                 .with("service", "db")

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.agent.monitoring.alerts.ScriptedCluster.Host;
 import dev.holdfast.agent.monitoring.history.Event;
+import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.swarm.core.plan.Action;
 import java.time.Duration;
 import java.util.List;
@@ -545,6 +546,49 @@ class IncidentNotificationsTest {
         assertThat(lastMessage().text())
                 .contains(
                         services.stream().map(name -> name + " is not running").toList());
+    }
+
+    /** The others record that cube01 has returned, but could not send an alert about its loss. */
+    @Test
+    void doesNotAnnounceItsOwnReturnDuringTheNextPartition() {
+        cluster.enableFenceCheck();
+        cluster.swarm().deploy("app", "cube02");
+        cluster.run(30);
+        cluster.partitionWithGateway(cube01);
+        cluster.run(90);
+        cluster.endPartition();
+        cluster.run(45);
+        cluster.partitionWithGateway(cube01);
+        cluster.run(120);
+        assertThat(titles()).containsExactly("cube01 cannot recover the Swarm automatically (2 of 3 hosts are down)");
+        assertThat(lastMessage().text().lines()).contains("Action: sudo holdfast heal now   # on cube01");
+
+        cluster.endPartition();
+        cluster.run(400);
+        assertThat(lastMessage().title()).startsWith("Resolved: ");
+        assertThat(lastMessage().problems()).isEmpty();
+    }
+
+    @Test
+    void givesConsistentAdviceAboutAServiceThatHasLeftItsData() {
+        ScriptedSwarm.Service database = cluster.swarm().deploy("db", "cube03").withData();
+        cluster.run(200);
+        assertThat(describeProblems()).contains("sudo holdfast pin --all");
+
+        database.moveTo("cube02");
+        cluster.run(150);
+        assertThat(describeProblems()).contains("The old volume is on cube03.").doesNotContain("holdfast pin");
+        assertThat(cluster.messages()).flatExtracting(AlertMessage::resolved).isEmpty();
+
+        loseQuorum();
+        cluster.run(150);
+        assertThat(describeProblems())
+                .contains("The old volume is on cube03.", "db is down until cube02 is available", "last ran on cube02")
+                .doesNotContain("Its data is on cube02", "holdfast pin");
+    }
+
+    private String describeProblems() {
+        return TextFormat.findings(cube03.status().problems());
     }
 
     private void loseQuorum() {

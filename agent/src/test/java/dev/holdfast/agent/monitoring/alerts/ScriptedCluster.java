@@ -171,13 +171,29 @@ public final class ScriptedCluster {
         }
     }
 
-    private static SwarmConfig config() {
+    /** Configures a fence check, which confirms only the hosts on which Docker is not running. */
+    void enableFenceCheck() {
+        hosts.forEach(host -> host.apply(new Observation.ConfigReloaded(config(List.of("/bin/is-powered-off")))));
+    }
+
+    /** Partitions the network, so that only the given host can reach the witness and the receiver. */
+    void partitionWithGateway(Host host) {
+        host.setConnected(false);
+        swarm.aloneWithGateway = Optional.of(host.node);
+    }
+
+    void endPartition() {
+        hosts.forEach(host -> host.setConnected(true));
+        swarm.aloneWithGateway = Optional.empty();
+    }
+
+    private static SwarmConfig config(List<String> fenceCheck) {
         HealConfig usual = HealConfig.defaults();
         HealConfig heal = new HealConfig(
                 usual.policy(),
                 usual.recoveryDelay(),
                 usual.witnesses(),
-                /* fenceCheck= */ List.of(),
+                fenceCheck,
                 usual.backoffMin(),
                 usual.backoffMax(),
                 usual.bootGrace(),
@@ -204,7 +220,7 @@ public final class ScriptedCluster {
         private final InstanceSpec spec;
         private final SimulatedHistory history;
         private final Map<String, KnownPeers.Peer> heard = new TreeMap<>();
-        private World world = World.initial(now, config(), PersistentState.INITIAL);
+        private World world = World.initial(now, config(/* fenceCheck= */ List.of()), PersistentState.INITIAL);
         private Round round;
         private AlertPolicy policy;
         private HostReport report;
@@ -657,7 +673,7 @@ public final class ScriptedCluster {
             history.recordTransitions(problems);
             others().filter(this::reaches).forEach(other -> history.syncWith(other.history));
             Optional<AlertPolicy.Draft> draft = policy.evaluate(problems, history.alertHistory(RECEIVER), now);
-            if (!node.connected && (policy.needsProbe() || draft.isPresent())) {
+            if (!swarm.reachesGateway(node) && (policy.needsProbe() || draft.isPresent())) {
                 policy.onFailure(now);
             } else if (draft.isPresent()) {
                 draft.get().message().ifPresent(ScriptedCluster.this::deliver);

@@ -58,6 +58,7 @@ public final class ScriptedSwarm {
     private static final int TASK_START = 10;
 
     final List<Node> nodes = new ArrayList<>();
+    Optional<Node> aloneWithGateway = Optional.empty();
     private final List<Service> services = new ArrayList<>();
     private Timestamp now;
     private Node leader;
@@ -346,6 +347,10 @@ public final class ScriptedSwarm {
         nodes.remove(node("id-" + host));
     }
 
+    boolean reachesGateway(Node node) {
+        return aloneWithGateway.map(node::equals).orElse(node.connected);
+    }
+
     private Node node(String id) {
         return nodes.stream().filter(node -> node.id().equals(id)).findFirst().orElseThrow();
     }
@@ -593,8 +598,13 @@ public final class ScriptedSwarm {
                     case Query.ProbeWitness(Witness witness) ->
                         new Witness.ProbeResult(
                                 witness,
-                                self.connected ? Witness.Outcome.ANSWERED : Witness.Outcome.SILENT,
-                                self.connected ? "10.0.0.254 responded to ARP" : "10.0.0.254 did not respond");
+                                reachesGateway(self) ? Witness.Outcome.ANSWERED : Witness.Outcome.SILENT,
+                                reachesGateway(self) ? "10.0.0.254 responded to ARP" : "10.0.0.254 did not respond");
+                    case Query.CheckFence check ->
+                        check.managers().stream()
+                                .filter(manager -> node(manager.nodeId()).running)
+                                .map(manager -> manager.name() + ": exit status 1")
+                                .toList();
                     case Query.FindUnreachableRouters _ -> new OneWayPartition.UnreachableRouters(List.of(), List.of());
                     case Query.GetLocalFacts _ ->
                         new LocalFacts(

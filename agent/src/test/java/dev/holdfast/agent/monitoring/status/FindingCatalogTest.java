@@ -98,7 +98,6 @@ class FindingCatalogTest {
                 .containsOnly(
                         "join ADDRESS", // before any host has a token
                         "add ADDRESS", // a free IP address
-                        "status HOST", // each host in turn
                         "token TOKEN",
                         "target: TARGET_PORT", // of a port that is not published
                         "mapping \"{port}:TARGET_PORT");

@@ -12,9 +12,10 @@ public final class Advice {
     static final String FOR_FORCE = "forceAdvice";
     static final String FOR_REPAIR = "repairAdvice";
 
-    private static final String HEAL_NOW = "sudo holdfast heal now";
+    /** Ends a sentence with the command, which gets a line of its own so that it can be pasted. */
+    private static final String HEAL_NOW = ":\nsudo holdfast heal now";
 
-    /** The risks of {@link #HEAL_NOW}. This text comes before the command, so that the command can end the line. */
+    /** The risks of {@link #HEAL_NOW}. */
     private static final String FORCE_RISK =
             "Forcing a new cluster restarts Docker, and risks split-brain if the other managers are still running. ";
 
@@ -34,39 +35,33 @@ public final class Advice {
                             RETURN_GRACE,
                             MANAGER_RECENTLY_LOST,
                             COOLDOWN ->
-                        FORCE_RISK
-                                + "If they are really down and clients are getting errors, force one now with "
-                                + HEAL_NOW;
+                        FORCE_RISK + "If they are really down and clients are getting errors, force one now" + HEAL_NOW;
                     case POLICY_OBSERVE ->
                         FORCE_RISK
-                                + "If they are really down, enable automatic recovery with sudo holdfast set policy guarded, or force one just this once with "
+                                + "If they are really down, enable automatic recovery with sudo holdfast set policy guarded, or force one just this once"
                                 + HEAL_NOW;
                     case POLICY_MANUAL ->
-                        FORCE_RISK
-                                + "If they are really down, and not just isolated by a network partition, force one with "
+                        FORCE_RISK + "If they are really down, and not just isolated by a network partition, force one"
                                 + HEAL_NOW;
                     case DATA_AT_RISK, DATA_UNKNOWN ->
                         "Bring the missing managers back if you can. "
                                 + FORCE_RISK
-                                + "If they are really down, and you accept that a service may start without its data, force one with "
+                                + "If they are really down, and you accept that a service may start without its data, force one"
                                 + HEAL_NOW;
                     case QUORUM_STILL_POSSIBLE, OTHERS_MAY_HAVE_QUORUM ->
                         "If no leader is elected, run sudo systemctl stop docker.socket docker on the managers that are stuck, so that Holdfast counts them as down.";
                     case AGENT_NOT_REPORTING ->
                         "Start Holdfast on the other manager, join it to the cluster, and open the agents' TCP port (9652 by default). "
                                 + FORCE_RISK
-                                + "If that host has no agent and you accept the risk, force one with "
-                                + HEAL_NOW;
+                                + "If that host has no agent and you accept the risk, force one" + HEAL_NOW;
                     case MANAGER_MAY_BE_BLOCKED ->
                         "Check the routes between the managers, and open TCP port 2377 on all of them. "
                                 + FORCE_RISK
-                                + "If Docker is really down on them, force one with "
-                                + HEAL_NOW;
+                                + "If Docker is really down on them, force one" + HEAL_NOW;
                     case FENCE_CHECK_FAILED ->
                         "If the other managers are running, repair the network or start Docker on them. "
                                 + FORCE_RISK
-                                + "If you have verified that they are down, force one with "
-                                + HEAL_NOW;
+                                + "If you have verified that they are down, force one" + HEAL_NOW;
                     case WITNESS_UNREACHABLE ->
                         "Check the network connection to the witness. If the witness itself is gone or does not answer pings, choose another device with sudo holdfast set witnesses ADDRESS";
                     case NO_WITNESS, WITNESS_IS_SELF, WITNESS_ON_OTHER_NETWORK ->
@@ -105,8 +100,6 @@ public final class Advice {
                     case CLOCK_WRONG -> "Run sudo timedatectl set-ntp true on all hosts.";
                     case LIVE_RESTORE ->
                         "Set \"live-restore\": false in /etc/docker/daemon.json, and run sudo systemctl reload docker.";
-                    case LABELS_WOULD_BE_LOST ->
-                        "Copy each missing label with sudo docker node update --label-add KEY=VALUE NEW_NODE_ID.";
                     case OBJECTS_WOULD_BE_LOST, SPLIT_BRAIN_HAS_QUORUM, SPLIT_BRAIN_TIED ->
                         "Do not deploy or change anything yet. Compare the output of sudo docker node ls and sudo docker service ls on both leaders. If both keep leading, choose the side to keep, and rejoin the other side's hosts to it.";
                     default -> null;

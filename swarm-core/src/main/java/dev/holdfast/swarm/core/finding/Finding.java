@@ -203,6 +203,11 @@ public record Finding(
         return isError() || is(Trait.ALWAYS_CRITICAL);
     }
 
+    /** Returns whether the finding may get an alert even as the effect of another one. */
+    public boolean alertsUnderCause() {
+        return isError() || is(Trait.ALERTS_UNDER_CAUSE);
+    }
+
     public boolean remote() {
         return marks.contains(Mark.REMOTE);
     }
@@ -278,7 +283,9 @@ public record Finding(
         if (marks.contains(Mark.NO_REMEDY)) {
             return List.of();
         }
-        return (remote() ? summarizeProcedure() : Optional.<List<String>>empty()).orElseGet(() -> render(Part.STEP));
+        return (remote() ? summarizeProcedure() : Optional.<List<String>>empty())
+                .orElseGet(
+                        () -> render(Part.STEP).stream().flatMap(String::lines).toList());
     }
 
     /**

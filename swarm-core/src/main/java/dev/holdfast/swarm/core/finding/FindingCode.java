@@ -605,7 +605,8 @@ public enum FindingCode implements LabeledEnum {
                     .causedBy(SAME_SUBJECT, lostNode()),
             """
             title: {subject} is down until {dataHost} is available
-            detail: Its data is on {dataHost}.
+            detail unless moved: Its data is on {dataHost}.
+            detail if moved: It last ran on {dataHost}, which has only the data that it has written since it was moved there.
             detail if pinned: Do not run docker stack deploy in the meantime, because that removes Holdfast's temporary pin.
             step if volumeInUse: {subject} cannot safely start on {dataHost} while a container there is using its volume.
             step if dataHostDown: Check that {dataHost} is up and reachable, and that Docker is running there.
@@ -658,13 +659,14 @@ public enum FindingCode implements LabeledEnum {
     /** Holdfast has temporarily pinned a service to the host that has its data, until a repair is complete. */
     TEMPORARY_PIN(note().causedBy(WHOLE_SWARM, leaderFailures()).causedBy(SAME_SUBJECT, lostNode()), """
             title: Holdfast has temporarily pinned {subject} to {dataHost}
-            detail: The pin keeps the service with its data until the recovery is complete.
+            detail: The pin keeps Swarm from moving the service until the recovery is complete.
             detail: Do not run docker stack deploy until then, because that removes the pin.
             detail: The pin also replaces the version that docker service rollback would restore.
             """),
 
     /** A stateful service is not pinned to its host, so a reboot, crash or update could start it without its data. */
-    SERVICE_NOT_PINNED(warning().causedBy(LISTED_BY_CAUSE, oldContainers()), """
+    SERVICE_NOT_PINNED(
+            warning().causedBy(LISTED_BY_CAUSE, oldContainers()).causedBy(SAME_SUBJECT, DATA_LEFT_BEHIND), """
             title: {subject} is not permanently pinned to the host with its data
             detail: After a reboot, crash or update, Swarm may start {subject} on a host that does not have its data.
             detail if unprotected: A recovery could not protect {subject}.
@@ -844,7 +846,7 @@ public enum FindingCode implements LabeledEnum {
             detail unless readyHosts: Clients cannot reach the VIP, because no host is eligible to become MASTER.
             detail if readyHosts: Its only ready containers are on hosts in maintenance mode: {readyHosts|and}.
             step if maintenance: Run sudo holdfast maintenance off on one of the hosts to bring it back into service.
-            step unless maintenance: Run holdfast status HOST to see why each host is ineligible, and repair the failing health check or interface on at least one of them.
+            step unless maintenance: Run holdfast status to see why each host is ineligible, and repair the failing health check or interface on at least one of them.
             resolved: {subject} is available again on {owner}
             """),
 

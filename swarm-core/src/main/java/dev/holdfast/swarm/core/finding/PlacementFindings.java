@@ -52,7 +52,8 @@ final class PlacementFindings {
             if (isWaitingForHost(service, taskMap)
                     && !availableHosts.containsAll(dataHosts.current())
                     && !isBetweenRuns(service.spec(), world)) {
-                findings.add(waitingFinding(service.spec(), dataHosts.current().getFirst(), world));
+                findings.add(waitingFinding(service.spec(), dataHosts.current().getFirst(), world)
+                        .with("moved", !dataHosts.former().isEmpty() && !dataHosts.returned()));
             } else if (service.spec().isPinned()) {
                 findings.add(pinnedFinding(service.spec()));
             }
