@@ -221,7 +221,7 @@ soak_chaos() {
     case $1 in
       --engine) require_release "$@" && engine=$2 && shift ;;
       --episodes | --seed) require_positive "$@" && options+=("$1" "$2") && shift ;;
-      --logs) require_value "$@" && options+=("$1" "$2") && shift ;;
+      --logs | --results) require_value "$@" && options+=("$1" "$2") && shift ;;
       --with) require_value "$@" && tool=$2 && options+=("$1" "$2") && shift ;;
       --machines) machines=$root/lab/target/engines/machines && options+=("$1") ;;
       --back-to-back | --tidy | --unpinned | --hold | [!-]*) options+=("$1") ;;

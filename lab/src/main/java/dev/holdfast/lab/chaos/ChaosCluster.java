@@ -9,6 +9,7 @@ import dev.holdfast.lab.Lab;
 import dev.holdfast.lab.VirtualMachine;
 import dev.holdfast.lab.WebPages;
 import dev.holdfast.lab.shop.Shop;
+import dev.holdfast.lab.shop.Store;
 import dev.holdfast.swarm.journal.Journal;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -23,6 +24,9 @@ import java.util.concurrent.CopyOnWriteArrayList;
  * README describes. PostgreSQL is pinned to h1, and Redis runs on the worker h4. A global collector service has a
  * volume on every host except h3. That host has no data, and instead runs a standalone container that is attached to
  * the stack's overlay network.
+ *
+ * <p>PostgreSQL runs behind the {@code flock} wrapper from docs/how-to/database.md. Redis and the collector have no
+ * lock, so they depend on Holdfast to keep their old and new tasks apart.
  */
 final class ChaosCluster {
 
@@ -36,6 +40,13 @@ final class ChaosCluster {
 
     static final Set<String> WITH_VOLUME = Set.of("shop_redis", "shop_postgres", "shop_collector");
 
+    /** The prefix that Docker adds to the names in the stack file. */
+    static final String PREFIX = "shop_";
+
+    static final String PROXY = "web";
+    static final String GLOBAL_SERVICE = PREFIX + "collector";
+
+    static final String STANDALONE = "standalone";
     static final String STANDALONE_HOST = "h3";
     private static final int STANDALONE_PORT = 8080;
 
@@ -65,10 +76,17 @@ final class ChaosCluster {
                 <<: *common
                 command: [sh, -ec, $REDIS]
                 environment: { RELEASE: $REDIS_RELEASE }
+                labels: { release: $REDIS_RELEASE }
                 volumes: ["redis:/data", %1$s]
               postgres:
                 <<: *common
-                command: [sh, -ec, $POSTGRES]
+                # An exiting server releases the wrapper's lock an instant before the one by which its start script
+                # detects a second server. The short sleep keeps that from counting as an overlap.
+                command:
+                  - sh
+                  - -c
+                  - trap exit TERM INT; exec 9</data && timeout 60 flock 9 && exec sh -ec "sleep 0.2; $$0"
+                  - $POSTGRES
                 environment: { RELEASE: $RELEASE }
                 stop_signal: INT
                 volumes: [%1$s, "postgres:/data"]
@@ -77,13 +95,12 @@ final class ChaosCluster {
                 <<: *common
                 command: [sh, -c, "trap 'sleep 3; exit' TERM; sleep 100000 & wait"]
                 environment: { RELEASE: $RELEASE }
+                labels: { release: $RELEASE }
                 volumes: ["collector:/data"]
                 deploy:
                   endpoint_mode: $ENDPOINT_MODE
                   mode: global
                   placement: { constraints: [node.hostname!=h3] }
-                  # As the known limitations advise. In a rolling update, Swarm itself can overlap the old and new tasks.
-                  update_config: { parallelism: 0 }
             volumes: { redis: { name: redis }, postgres: { name: postgres }, collector: {} }
             networks: { default: { attachable: true } }
             """;
@@ -111,6 +128,7 @@ final class ChaosCluster {
     /** The release number of Redis, which follows {@link #release} only while Redis is pinned. */
     private int redisRelease;
 
+    private final List<String> stackFiles = new ArrayList<>(List.of("stack.yml", "pins.yml"));
     private boolean redisIsPinned = true;
     private Optional<String> catalogHost = Optional.empty();
 
@@ -164,7 +182,7 @@ final class ChaosCluster {
      */
     boolean startStandaloneContainerAfterCrash() {
         return client.succeeds(
-                "timeout", "30", "docker", "-H", engine(STANDALONE_HOST).url(), "start", "standalone");
+                "timeout", "30", "docker", "-H", engine(STANDALONE_HOST).url(), "start", STANDALONE);
     }
 
     /**
@@ -181,6 +199,13 @@ final class ChaosCluster {
         client.write("pins.yml", VERSION + "services: { redis: { deploy: { placement: { constraints: [] } } } }");
         redisIsPinned = false;
         redeploy();
+    }
+
+    /** Makes later deploys update the collector on all nodes at once, which avoids a race in Swarm's rolling update. */
+    void updateCollectorAtOnce() {
+        client.write(
+                "updates.yml", VERSION + "services: { collector: { deploy: { update_config: { parallelism: 0 } } } }");
+        stackFiles.add("updates.yml");
     }
 
     /** Pins the catalog to the host, or unpins it if the host is empty. Unpinning does not restart it. */
@@ -231,8 +256,13 @@ final class ChaosCluster {
         command.add("PUBLISH_MODE=" + (ownKernels ? "ingress" : "host"));
         Shop.scripts(/* sync= */ ownKernels).forEach((name, script) -> command.add(name + "=" + script));
         command.addAll(List.of("timeout", "30", "docker", "-H", manager.url(), "stack", "deploy"));
-        command.addAll(List.of("--resolve-image=never", "-c", "stack.yml,pins.yml", "shop"));
+        command.addAll(List.of("--resolve-image=never", "-c", String.join(",", stackFiles), "shop"));
         return client.succeeds(command.toArray(String[]::new));
+    }
+
+    /** Returns the name of the store's service in the Swarm. */
+    static String nameOf(Store store) {
+        return PREFIX + store.service();
     }
 
     ChaosHost host(String name) {

@@ -8,23 +8,29 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Collectors;
-import java.util.stream.LongStream;
+import java.util.stream.IntStream;
 import picocli.CommandLine;
 
 /**
  * Implements {@code ./dev soak chaos}, which runs a series of <em>episodes</em>. Each episode performs a
  * <em>recipe</em>, a list of {@link Step}s that inject and repair faults, and then checks that the cluster has
- * recovered. Exits with 0 if every episode passed, with 1 if any failed, and with 2 on a usage error.
+ * recovered. Exits with 0 unless an episode failed or no cluster could be created (1), or on a usage error (2).
  */
 @CommandLine.Command(name = "./dev soak chaos [--engine trixie|sid]", sortOptions = false)
 public final class ChaosSoak implements Callable<Integer> {
 
     private static final Duration HOLD_LIMIT = Duration.ofMinutes(30);
+    private static final int SETUP_ATTEMPTS = 2;
 
     @CommandLine.Option(
             names = "--episodes",
@@ -72,10 +78,25 @@ public final class ChaosSoak implements Callable<Integer> {
     @CommandLine.Option(names = "--logs", paramLabel = "DIR", description = "Save each cluster's logs under DIR")
     private Path logs = Path.of("target/soak/chaos");
 
+    @CommandLine.Option(
+            names = "--results",
+            paramLabel = "FILE",
+            description = "Append each generated episode's verdict to FILE, and skip the seeds that it already lists")
+    private Optional<Path> results = Optional.empty();
+
     @CommandLine.Option(names = "--help", usageHelp = true, description = "Show this help")
     boolean help;
 
     private final Summary summary = new Summary();
+
+    /** Whether the JVM is exiting. That removes the lab, which must not count against the current episode. */
+    private volatile boolean interrupted;
+
+    /** An episode that has yet to run. A recipe from the command line has no seed. */
+    private record Planned(String name, OptionalLong seed, List<Step> recipe) {}
+
+    /** A healthy cluster that is ready for its first episode. */
+    private record Stage(ChaosCluster cluster, Checker checker, Nemesis nemesis, String dockerVersion) {}
 
     private ChaosSoak() {}
 
@@ -87,25 +108,24 @@ public final class ChaosSoak implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        List<List<Step>> episodes;
+        Deque<Planned> episodes;
         try {
-            episodes = recipes.isEmpty()
-                    ? generateRecipes()
-                    : recipes.stream().map(Step::parse).toList();
-            checkMode(episodes);
+            episodes = new ArrayDeque<>(recipes.isEmpty() ? generateEpisodes() : parseEpisodes());
+            checkMode(episodes.stream().map(Planned::recipe).toList());
         } catch (IllegalArgumentException e) {
             System.err.println("chaos: " + e.getMessage());
             return 2;
         }
-        // A failed episode may leave the cluster broken, so the remaining episodes get a new one.
-        while (summary.episodes() < episodes.size()) {
-            try (Lab lab = Lab.create("chaos")) {
-                lab.closeWithLab(() -> keepLogs(lab));
-                runUntilFailure(lab, episodes.subList(summary.episodes(), episodes.size()));
-            }
+        Runtime.getRuntime().addShutdownHook(new Thread(() -> interrupted = true));
+        int failedSetups = 0;
+        while (!episodes.isEmpty() && failedSetups < SETUP_ATTEMPTS && !interrupted) {
+            failedSetups = runOnNewCluster(episodes) ? 0 : failedSetups + 1;
         }
         System.out.printf("%n%sLogs: %s%n", summary.format(), logs);
-        return summary.allPassed() ? 0 : 1;
+        if (!episodes.isEmpty()) {
+            System.out.printf("Stopped with %d episodes left to run.%n", episodes.size());
+        }
+        return episodes.isEmpty() && summary.count(Verdict.Kind.FAILED) == 0 ? 0 : 1;
     }
 
     private void checkMode(List<List<Step>> episodes) {
@@ -126,21 +146,68 @@ public final class ChaosSoak implements Callable<Integer> {
                 : new NamespaceTestbed(lab, tool);
     }
 
-    private List<List<Step>> generateRecipes() {
+    private List<Planned> parseEpisodes() {
+        if (results.isPresent()) {
+            throw new IllegalArgumentException("--results only works with generated episodes");
+        }
+        return IntStream.range(0, recipes.size())
+                .mapToObj(i -> new Planned("recipe " + (i + 1), OptionalLong.empty(), Step.parse(recipes.get(i))))
+                .toList();
+    }
+
+    /** Generates the episodes that the results file does not list yet, and adds the others to the summary. */
+    private List<Planned> generateEpisodes() {
         if (count < 1) {
             throw new IllegalArgumentException("--episodes must be a positive integer");
         }
         System.out.printf("Seeds %d to %d%n", seed, seed + count - 1);
-        return LongStream.range(seed, seed + count)
-                .mapToObj(each -> Generator.recipe(each, machines))
-                .toList();
+        Map<Long, Verdict.Kind> finished =
+                results.map(ResultsFile::new).map(ResultsFile::read).orElse(Map.of());
+        List<Planned> episodes = new ArrayList<>();
+        for (long each = seed; each < seed + count; each++) {
+            Verdict.Kind verdict = finished.get(each);
+            if (verdict == null) {
+                episodes.add(new Planned("seed " + each, OptionalLong.of(each), Generator.recipe(each, machines)));
+            } else {
+                System.out.printf("%s, seed %d: from an earlier run%n", verdict, each);
+                summary.addVerdict(verdict);
+            }
+        }
+        return episodes;
     }
 
     /**
-     * Runs episodes on the same cluster until one fails, because some bugs depend on state that earlier faults have
-     * left in Docker.
+     * Takes episodes from the queue and runs them on one cluster, because some bugs depend on state that earlier faults
+     * have left in Docker. Stops after an episode that did not pass, as it may have left the cluster broken.
+     *
+     * @return whether the cluster could be created
      */
-    private void runUntilFailure(Lab lab, List<List<Step>> episodes) {
+    private boolean runOnNewCluster(Deque<Planned> episodes) {
+        try (Lab lab = Lab.create("chaos")) {
+            lab.closeWithLab(() -> keepLogs(lab));
+            Stage stage;
+            try {
+                stage = setUp(lab);
+            } catch (RuntimeException e) {
+                System.out.printf("Could not create a cluster: %s%nIts logs: %s%n", e, logs.resolve(lab.id()));
+                return false;
+            }
+            StringBuilder replay = new StringBuilder();
+            while (!episodes.isEmpty()) {
+                Planned planned = episodes.removeFirst();
+                replay.append(" '").append(Step.format(planned.recipe())).append('\'');
+                if (!run(stage, planned, !backToBack || episodes.isEmpty())) {
+                    System.out.println("Its logs: " + logs.resolve(lab.id()).toAbsolutePath());
+                    System.out.println("To replay it, with the same options: ./dev soak chaos" + replay);
+                    holdIfRequested(stage);
+                    break;
+                }
+            }
+            return true;
+        }
+    }
+
+    private Stage setUp(Lab lab) {
         ChaosCluster cluster = new ChaosCluster(lab, createTestbed(lab), /* untidy= */ !tidy);
         Checker checker = new Checker(cluster);
         // The stack file initially pins Redis. Remove that constraint, so that Redis is either unpinned or pinned by
@@ -155,49 +222,77 @@ public final class ChaosSoak implements Callable<Integer> {
         if (!tidy) {
             cluster.leftovers.addJob();
         }
-        System.out.printf(
-                "Created a cluster with Docker %s in %s%n", cluster.engine("h1").version(), lab.directory());
-        Nemesis nemesis = new Nemesis(cluster, checker);
-        StringBuilder replay = new StringBuilder();
-        for (int i = 0; i < episodes.size(); i++) {
-            List<Step> recipe = episodes.get(i);
-            replay.append(" '").append(Step.format(recipe)).append('\'');
-            cluster.note("episode " + (summary.episodes() + 1));
-            Episode episode = nemesis.run(recipe);
-            Checker.Verdict verdict = checker.check(episode, !backToBack || i == episodes.size() - 1);
-            summary.add(episode, verdict, cluster.operationsSince(episode.begun(), ChaosCluster.HOSTS));
-            System.out.printf(
-                    "%-6s %2d: %s%n           recovered in %d s; outages:%s%n",
-                    verdict.violations().isEmpty() ? "ok" : "FAILED",
-                    summary.episodes(),
-                    Step.format(recipe),
-                    verdict.recovery().toSeconds(),
-                    verdict.outages().entrySet().stream()
-                            .map(outage -> " %d s (%s)"
-                                    .formatted(
-                                            outage.getValue().toSeconds(),
-                                            outage.getKey().service()))
-                            .collect(Collectors.joining(",")));
-            if (!verdict.violations().isEmpty()) {
-                verdict.violations().forEach(violation -> System.out.println("           " + violation));
-                System.out.println("To replay it, with the same options: ./dev soak chaos" + replay);
-                showFailedCluster(cluster);
-                if (hold) {
-                    System.out.println("Harm to the data after your changes: " + checker.findHarm(episode.begun()));
-                }
-                return;
-            }
-        }
+        String version = Await.value("Docker's version", Await.LIMIT, () -> {
+            String answer = cluster.engine("h1").version();
+            return answer.equals("unknown") ? null : answer;
+        });
+        System.out.printf("Created a cluster with Docker %s in %s%n", version, lab.directory());
+        return new Stage(cluster, checker, new Nemesis(cluster, checker), version);
     }
 
-    private void showFailedCluster(ChaosCluster cluster) {
-        if (tool == FailoverTool.HOLDFAST) {
-            System.out.println(cluster.host("h1").holdfast("status").indent(4));
+    /** Runs an episode, prints and records its verdict, and returns whether it passed. */
+    private boolean run(Stage stage, Planned planned, boolean awaitResolutions) {
+        ChaosCluster cluster = stage.cluster();
+        Inspector inspector = new Inspector(cluster);
+        List<Violation> violations = new ArrayList<>();
+        List<String> lines = new ArrayList<>();
+        Verdict verdict;
+        try {
+            cluster.note("episode with " + planned.name());
+            Episode episode = stage.nemesis().run(planned.recipe());
+            Checker.Report report = stage.checker().check(episode, awaitResolutions);
+            violations.addAll(report.violations());
+            lines.add(formatTimes(report));
+            summary.addMeasurements(episode, report, cluster.operationsSince(episode.begun(), ChaosCluster.HOSTS));
+            verdict = Verdict.of(violations, inspector::collectEvidence);
+        } catch (RuntimeException e) {
+            e.printStackTrace(System.out);
+            violations.add(new Violation.Other("the episode ended with an exception: " + e));
+            verdict = Verdict.failed(violations);
         }
+        if (verdict.kind() != Verdict.Kind.PASSED) {
+            inspector.saveState();
+        }
+        if (interrupted) {
+            return false;
+        }
+        summary.addVerdict(verdict.kind());
+        if (results.isPresent()) {
+            new ResultsFile(results.get()).append(planned.seed().orElseThrow(), verdict, stage.dockerVersion());
+        }
+        violations.forEach(violation -> lines.add(violation.describe()));
+        String fault = verdict.kind() == Verdict.Kind.KNOWN_DOCKER_FAULT ? " (" + verdict.detail() + ")" : "";
+        String text = "%s%s, %s: %s\n%s"
+                .formatted(
+                        verdict.kind(),
+                        fault,
+                        planned.name(),
+                        Step.format(planned.recipe()),
+                        String.join("\n", lines).indent(4));
+        System.out.print(text);
+        cluster.note(text.strip());
+        return verdict.kind() == Verdict.Kind.PASSED;
+    }
+
+    private static String formatTimes(Checker.Report report) {
+        return "recovered in %d s; outages: ".formatted(report.recovery().toSeconds())
+                + report.outages().entrySet().stream()
+                        .map(outage -> "%d s (%s)"
+                                .formatted(
+                                        outage.getValue().toSeconds(),
+                                        outage.getKey().service()))
+                        .collect(Collectors.joining(", "));
+    }
+
+    private void holdIfRequested(Stage stage) {
         if (hold) {
-            Path marker = cluster.client.write("held", "");
+            Path marker = stage.cluster().client.write("held", "");
             System.out.println("To continue, run: rm " + marker);
             Await.until("the removal of " + marker, HOLD_LIMIT, () -> !Files.exists(marker));
+            System.out.println("Harm to the data after your changes: "
+                    + stage.checker().findHarm().stream()
+                            .map(Violation::describe)
+                            .toList());
         }
     }
 
@@ -205,7 +300,7 @@ public final class ChaosSoak implements Callable<Integer> {
         for (Host host : lab.hosts()) {
             Path to =
                     Files.createDirectories(logs.resolve(lab.id(), host.name())).toAbsolutePath();
-            host.exec("sh", "-c", "cp *.log state/*.jsonl \"$0\"; true", to.toString());
+            host.exec("sh", "-c", "cp *.log state/*.jsonl* \"$0\"; true", to.toString());
         }
     }
 }

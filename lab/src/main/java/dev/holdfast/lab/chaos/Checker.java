@@ -10,6 +10,9 @@ import dev.holdfast.lab.PageReader;
 import dev.holdfast.lab.Swarm;
 import dev.holdfast.lab.SwarmCluster;
 import dev.holdfast.lab.WebPages;
+import dev.holdfast.lab.chaos.Violation.Other;
+import dev.holdfast.lab.chaos.Violation.Overlap;
+import dev.holdfast.lab.chaos.Violation.Route;
 import dev.holdfast.lab.shop.FailoverTool;
 import dev.holdfast.lab.shop.Orders;
 import dev.holdfast.lab.shop.Shop;
@@ -18,6 +21,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.EnumMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -25,8 +29,8 @@ import java.util.stream.Stream;
 
 /**
  * Checks the outcome of an {@link Episode} (one run of a fault scenario) from the outside, using a client, Docker and
- * the notifications. It never queries an agent, and any harm to the data fails the episode, whatever caused it. In this
- * class, a <em>fault</em> is any other symptom of an unhealthy cluster, and a <em>store</em> is one of the shop's
+ * the notifications. It never queries an agent, and reports every {@link Violation}, whatever caused it. In this
+ * class, a <em>fault</em> is any symptom, other than harm to the data, of an unhealthy cluster, and a <em>store</em> is one of the shop's
  * databases.
  */
 final class Checker {
@@ -63,19 +67,12 @@ final class Checker {
     private static final Duration PERIOD = Duration.ofSeconds(2);
 
     /**
-     * The outcome of an episode.
+     * What the checker observed in an episode.
      *
-     * @param harm descriptions of lost writes, and of volumes that two containers used at once
-     * @param faults descriptions of everything else that went wrong
      * @param recovery the time from the last step until the cluster was stably healthy, or until the checker gave up
      * @param outages how long each store accepted no writes
      */
-    record Verdict(List<String> harm, List<String> faults, Duration recovery, Map<Store, Duration> outages) {
-
-        List<String> violations() {
-            return Stream.concat(harm.stream(), faults.stream()).toList();
-        }
-    }
+    record Report(List<Violation> violations, Duration recovery, Map<Store, Duration> outages) {}
 
     private final ChaosCluster cluster;
     private final List<? extends Engine> engines;
@@ -102,44 +99,53 @@ final class Checker {
     /**
      * Watches the cluster until it has recovered and the writes can be read back, or until the time is up.
      *
-     * @param awaitResolutions whether to wait until all critical alerts so far have been resolved, too
+     * @param awaitResolutions whether to wait until all critical alerts so far have been resolved, too. After an
+     *     overlap, the checker always waits, because no later episode will run on this cluster
      */
-    Verdict check(Episode episode, boolean awaitResolutions) {
+    Report check(Episode episode, boolean awaitResolutions) {
         Instant begun = episode.begun();
         Instant lastStep = episode.lastStep();
         Instant lastFaulty = lastStep;
-        List<String> seen = List.of();
+        List<Violation> seen = List.of();
         // Poll until the cluster has been healthy for a while and the writes can be read back. Give up if it is still
         // faulty when the recovery limit has passed.
         do {
             Await.holdsFor("time to pass", PERIOD, () -> true);
-            List<String> current = findFaults();
+            List<Violation> current = findFaults();
             if (!current.equals(seen)) {
-                cluster.note("faults: " + current);
+                cluster.note(
+                        "faults: " + current.stream().map(Violation::describe).toList());
             }
             seen = current;
             lastFaulty = seen.isEmpty() ? lastFaulty : Instant.now();
         } while (lastFaulty.isBefore(lastStep.plus(RECOVERY_LIMIT))
                 && !(hasPassed(STABLE, lastFaulty) && mayReadBack()));
-        List<String> faults = new ArrayList<>(episode.failures());
-        faults.addAll(seen);
-        if (awaitResolutions && seen.isEmpty() && cluster.testbed.tool() == FailoverTool.HOLDFAST) {
+        List<Violation> faults = new ArrayList<>(seen);
+        episode.failures().forEach(failure -> faults.add(new Other(failure)));
+        if ((awaitResolutions || !findUnlockedOverlaps().isEmpty())
+                && seen.isEmpty()
+                && cluster.testbed.tool() == FailoverTool.HOLDFAST) {
             faults.addAll(awaitResolutions());
         }
-        faults.addAll(new Notifications(cluster.messages).findFalseResolutions(begun, this::persisted));
+        new Notifications(cluster.messages)
+                .findFalseResolutions(begun, this::persisted)
+                .forEach(resolution -> faults.add(new Other(resolution)));
         Map<Store, Duration> outages = new EnumMap<>(Store.class);
         orders.forEach((store, written) -> outages.put(store, written.outageSince(cluster.client, begun)));
-        return new Verdict(findHarm(begun), faults, lastStep.until(lastFaulty), outages);
+        return new Report(
+                Stream.concat(findHarm().stream(), faults.stream()).toList(), lastStep.until(lastFaulty), outages);
     }
 
     /** Waits until only the {@link Leftovers} have open critical alerts. On timeout, describes the differences. */
-    private List<String> awaitResolutions() {
+    private List<Violation> awaitResolutions() {
         Instant start = Instant.now();
         Set<String> due = cluster.leftovers.dueAlerts();
         while (true) {
             Notifications notifications = new Notifications(cluster.messages);
-            Set<String> allowed = cluster.leftovers.permanentAlerts();
-            List<String> unexpected = notifications.findUnexpectedState(allowed, due);
+            Set<String> allowed = new HashSet<>(cluster.leftovers.permanentAlerts());
+            // Holdfast reports an overlap for an hour. The overlap itself is already a violation.
+            findUnlockedOverlaps().forEach(overlap -> allowed.addAll(overlap.alertKeys()));
+            List<Violation> unexpected = notifications.findUnexpectedState(allowed, due);
             boolean allResolved =
                     notifications.findUnexpectedState(allowed, Set.of()).isEmpty();
             if (unexpected.isEmpty() || hasPassed(allResolved ? ALERT_LIMIT : RESOLUTION_LIMIT, start)) {
@@ -189,48 +195,65 @@ final class Checker {
         return Instant.now().isAfter(since.plus(time));
     }
 
-    /** Describes volumes that two containers used at once, lost writes, and stores that cannot be read back. */
-    List<String> findHarm(Instant since) {
-        List<String> harm = new ArrayList<>();
-        events.forEach(engine -> engine.describeOverlaps(since).forEach(harm::add));
-        // If the VIP's owner cannot reach a store, which is reported separately, read the data through another host.
-        List<String> addresses = Stream.concat(
-                        Stream.of(AgentCluster.VIP),
-                        engines.stream().map(engine -> engine.host().address()))
+    /** Returns every time that two containers had one volume, even if one of them only waited for the lock. */
+    List<Overlap> findOverlaps() {
+        return events.stream().flatMap(engine -> engine.findOverlaps().stream()).toList();
+    }
+
+    private List<Overlap> findUnlockedOverlaps() {
+        return findOverlaps().stream()
+                .filter(overlap -> !overlap.service().equals(ChaosCluster.nameOf(Store.POSTGRES)))
                 .toList();
+    }
+
+    /** Returns the harm to the data since the cluster was created. */
+    List<Violation> findHarm() {
+        List<Violation> harm = new ArrayList<>(findUnlockedOverlaps());
         orders.forEach((store, written) -> {
-            if (engines.stream().anyMatch(engine -> Shop.hadTwoWriters(store, engine))) {
-                harm.add(store.service() + " found its volume locked by another container");
-            }
+            engines.stream()
+                    .filter(engine -> Shop.hadTwoWriters(store, engine))
+                    .forEach(engine -> harm.add(
+                            new Violation.SecondServer(store, engine.host().name())));
+            List<String> homes = ChaosCluster.HOSTS.stream()
+                    .filter(host -> !Shop.starts(store, cluster.engine(host)).isEmpty())
+                    .toList();
             try {
-                int lost = written.count(/* limit= */ STABLE, addresses).lost();
+                int lost = written.countOnHosts(/* limit= */ STABLE, engines, ChaosCluster.nameOf(store))
+                        .lost();
                 if (lost > 0) {
-                    harm.add(store.service() + " lost " + lost + " acknowledged writes");
+                    harm.add(new Violation.LostWrites(store, lost, homes));
                 }
             } catch (LabException e) {
-                harm.add("the writes to " + store.service() + " can't be read back");
+                harm.add(new Violation.Unreadable(store));
             }
         });
         return harm;
     }
 
-    /** Describes everything that is currently wrong with the Swarm, the VIP or the services that clients use. */
-    List<String> findFaults() {
-        List<String> faults = new ArrayList<>(findSwarmFaults());
+    /** Returns everything that is currently wrong with the Swarm, the VIP or the services that clients use. */
+    List<Violation> findFaults() {
+        List<Violation> faults = new ArrayList<>(findSwarmFaults());
         List<String> owners = ChaosCluster.HOSTS.stream()
                 .filter(name -> cluster.host(name).ownsVip())
                 .toList();
         if (owners.size() != 1) {
-            faults.add("the VIP is on " + owners);
+            faults.add(new Other("the VIP is on " + owners));
         }
-        findFailingServices(Instant.now()).forEach(service -> faults.add(service + " does not answer at the VIP"));
+        String owner = owners.isEmpty() ? "no host" : owners.getFirst();
+        findFailingServices(Instant.now()).forEach(service -> faults.add(unreachable(service, Route.VIP, owner)));
         SwarmCluster.hosts(engines).stream()
                 .filter(host -> !servesCatalog(host))
-                .forEach(host -> faults.add(host + " does not serve the catalog"));
+                .forEach(host -> faults.add(unreachable(Shop.CATALOG, Route.HOST_ADDRESS, host.name())));
         if (!cluster.standaloneContainerWorks()) {
-            faults.add("the standalone container does not answer, or does not reach the catalog");
+            faults.add(unreachable(Shop.CATALOG, Route.STANDALONE_CONTAINER, ChaosCluster.STANDALONE_HOST));
         }
         return faults;
+    }
+
+    private Violation unreachable(String service, Route route, String entry) {
+        // The ingress mesh passes a request to the proxy on any host.
+        boolean throughMesh = cluster.testbed.hasOwnKernels() && route != Route.STANDALONE_CONTAINER;
+        return new Violation.Unreachable(service, route, entry, throughMesh ? ChaosCluster.HOSTS : List.of(entry));
     }
 
     /**
@@ -257,21 +280,21 @@ final class Checker {
     }
 
     /** Describes unhealthy nodes and services, and any labels or constraints that Holdfast has left behind. */
-    List<String> findSwarmFaults() {
+    List<Violation> findSwarmFaults() {
         List<Engine> managers = cluster.managers();
         List<Engine> leaders = managers.stream().filter(Swarm::leads).toList();
         if (leaders.size() != 1
                 || managers.stream().anyMatch(manager -> SwarmCluster.reachableManagers(manager) != 3)) {
-            return List.of("the three managers do not follow one leader");
+            return List.of(new Other("the three managers do not follow one leader"));
         }
         Engine leader = leaders.getFirst();
-        List<String> faults = new ArrayList<>();
+        List<Violation> faults = new ArrayList<>();
         JsonNode nodes = leader.get("/nodes");
         JsonNode services = leader.get("/services");
         JsonNode tasks = leader.get("/tasks");
         if (nodes.size() != ChaosCluster.HOSTS.size() + cluster.leftovers.countNodes()
                 || services.size() != ChaosCluster.TASKS.size() + cluster.leftovers.countServices()) {
-            faults.add("the Swarm has %d nodes and %d services".formatted(nodes.size(), services.size()));
+            faults.add(new Other("the Swarm has %d nodes and %d services".formatted(nodes.size(), services.size())));
         }
         for (JsonNode node : nodes) {
             // A recovery drains the lost nodes. The retired node never returns, so it stays drained.
@@ -281,7 +304,8 @@ final class Checker {
             String state = node.at("/Status/State").asText() + ", "
                     + node.at("/Spec/Availability").asText();
             if (!state.equals("ready, active") || !node.at("/Spec/Labels").isEmpty()) {
-                faults.add(node.at("/Description/Hostname").asText() + " is " + state + " " + node.at("/Spec/Labels"));
+                faults.add(new Other(
+                        node.at("/Description/Hostname").asText() + " is " + state + " " + node.at("/Spec/Labels")));
             }
         }
         for (JsonNode service : services) {
@@ -291,12 +315,13 @@ final class Checker {
                     .filter(task -> task.path("DesiredState").asText().equals("running"))
                     .filter(task -> task.at("/Status/State").asText().equals("running"))
                     .count();
-            if (running != ChaosCluster.TASKS.getOrDefault(name, 0) && Leftovers.hasFixedTaskCount(name)) {
-                faults.add(name + " runs " + running + " tasks");
+            int expected = ChaosCluster.TASKS.getOrDefault(name, 0);
+            if (running != expected && Leftovers.hasFixedTaskCount(name)) {
+                faults.add(new Violation.TaskCount(name, running, expected));
             }
             String marks = service.at("/Spec/Labels") + " " + service.at("/Spec/TaskTemplate/Placement");
             if (marks.contains("holdfast")) {
-                faults.add(name + " has " + marks);
+                faults.add(new Other(name + " has " + marks));
             }
         }
         return List.copyOf(faults);

@@ -3,12 +3,12 @@ package dev.holdfast.lab.chaos;
 import dev.holdfast.lab.Engine;
 import dev.holdfast.lab.Host;
 import dev.holdfast.lab.LabProcess;
+import dev.holdfast.lab.chaos.Violation.Overlap;
 import java.time.Instant;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.Stream;
 
 /** Follows an engine's container events, across restarts, to detect two containers using the same volume at once. */
 final class ContainerEvents {
@@ -21,42 +21,44 @@ final class ContainerEvents {
             while sleep 1; do
               echo connecting
               docker -H "$0" events --since 1 -f type=container -f event=start -f event=die --format \
-                '{{.Action}} {{.TimeNano}} {{.Actor.ID}} {{index .Actor.Attributes "com.docker.swarm.service.name"}}'
+                '{{.Action}} {{.TimeNano}} {{.Actor.ID}}{{with .Actor.Attributes}} \
+            {{index . "com.docker.swarm.service.name"}} {{index . "release"}} \
+            {{index . "com.docker.swarm.service.id"}} {{index . "com.docker.swarm.node.id"}}{{end}}'
             done
             """;
 
     private final Host host;
     private final LabProcess follower;
 
-    /** A container of a stateful service started while another container of that service was running on the host. */
-    record Overlap(String service, Instant at) {}
+    /** The container of a task. Its release changes with each deploy that updates its service. */
+    record Container(String id, String service, String release, String serviceId, String nodeId) {}
 
     ContainerEvents(Engine engine) {
         host = engine.host();
         follower = host.start("events", "sh", "-c", FOLLOW, engine.url());
     }
 
-    /** Describes each overlap since the given time. */
-    Stream<String> describeOverlaps(Instant since) {
-        return findOverlaps(follower.log()).stream()
-                .filter(overlap -> overlap.at().isAfter(since))
-                .map(overlap -> "two containers had the volume of %s on %s at %s"
-                        .formatted(overlap.service(), host, overlap.at()));
+    Set<Overlap> findOverlaps() {
+        return findOverlaps(host.name(), follower.log());
     }
 
-    static Set<Overlap> findOverlaps(String log) {
+    static Set<Overlap> findOverlaps(String host, String log) {
         Set<Overlap> overlaps = new LinkedHashSet<>();
-        Map<String, String> servicesByContainer = new HashMap<>();
+        Map<String, Container> runningById = new LinkedHashMap<>();
         for (String line : log.lines().toList()) {
             String[] words = line.split(" ", -1);
             switch (words[0]) {
-                case "connecting" -> servicesByContainer.clear();
-                case "die" -> servicesByContainer.remove(words[2]);
+                case "connecting" -> runningById.clear();
+                case "die" -> runningById.remove(words[2]);
                 case "start" -> {
-                    if (ChaosCluster.WITH_VOLUME.contains(words[3]) && servicesByContainer.containsValue(words[3])) {
-                        overlaps.add(new Overlap(words[3], Instant.EPOCH.plusNanos(Long.parseLong(words[1]))));
+                    Container started = new Container(words[2], words[3], words[4], words[5], words[6]);
+                    if (ChaosCluster.WITH_VOLUME.contains(started.service())) {
+                        Instant at = Instant.EPOCH.plusNanos(Long.parseLong(words[1]));
+                        runningById.values().stream()
+                                .filter(running -> running.service().equals(started.service()))
+                                .forEach(running -> overlaps.add(new Overlap(host, at, running, started)));
+                        runningById.put(started.id(), started);
                     }
-                    servicesByContainer.put(words[2], words[3]);
                 }
                 default -> {}
             }

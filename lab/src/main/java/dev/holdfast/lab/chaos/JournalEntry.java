@@ -13,8 +13,10 @@ import java.util.Map;
  * An operation in an agent's journal. Labels are kept as strings, so that new actions and reasons need no change here.
  *
  * @param result the label of the result, or {@code running} if the journal has none
+ * @param ended when the result was recorded, or the same as {@code begun} if there is none
+ * @param arguments the subject and the parameters as text, which includes the IDs of the nodes and services it changes
  */
-record JournalEntry(Instant begun, String action, String reason, String result) {
+record JournalEntry(Instant begun, Instant ended, String action, String reason, String result, String arguments) {
 
     private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -29,10 +31,17 @@ record JournalEntry(Instant begun, String action, String reason, String result) 
                         new JournalEntry(
                                 Instant.parse(line.path(line.has("begun") ? "begun" : "at")
                                         .asText()),
+                                Instant.parse(line.path("at").asText()),
                                 line.path("action").asText(),
                                 line.path("reason").asText("none"),
-                                line.path("result").asText("running"))));
+                                line.path("result").asText("running"),
+                                line.path("subject") + " " + line.path("call"))));
         return List.copyOf(entriesById.values());
+    }
+
+    /** Returns whether the operation was under way at some point in this interval, and was not canceled. */
+    boolean ranBetween(Instant from, Instant to) {
+        return !result.equals("canceled") && !ended.isBefore(from) && !begun.isAfter(to);
     }
 
     /** Returns whether the journal has a decision with this reason that was made after the given time. */

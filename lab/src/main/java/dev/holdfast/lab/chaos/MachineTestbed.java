@@ -82,9 +82,9 @@ final class MachineTestbed implements Testbed {
 
     private static void saveLogs(VirtualMachine machine) {
         machine.host().write("system.log", machine.run("journalctl --no-pager --output=short-iso-precise"));
-        machine.host().write("heal-journal.log", machine.read("/var/lib/holdfast/heal-journal.jsonl"));
+        machine.host().write("heal-journal.log", machine.run("cat /var/lib/holdfast/heal-journal.* || true"));
         if (runsContainer(machine)) {
-            machine.host().write("container.log", machine.run("timeout 30 docker logs holdfast"));
+            machine.host().write("container.log", machine.run("timeout 30 docker logs holdfast || true"));
         }
     }
 
@@ -202,6 +202,17 @@ final class MachineTestbed implements Testbed {
         @Override
         public String readStateFile(String name) {
             return engine.read("/var/lib/holdfast/" + name);
+        }
+
+        @Override
+        public boolean hasDockerLogged(String text) {
+            return !engine.run("journalctl --quiet --unit=docker | grep -F '%s' || true".formatted(text))
+                    .isBlank();
+        }
+
+        @Override
+        public String readOverlayTables(String networkId) {
+            return engine.run(ChaosHost.overlayTablesScript("/run/docker/netns", networkId));
         }
 
         @Override

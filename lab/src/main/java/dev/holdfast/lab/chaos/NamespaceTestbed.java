@@ -110,6 +110,17 @@ final class NamespaceTestbed implements Testbed {
         }
 
         @Override
+        public boolean hasDockerLogged(String text) {
+            return engine.host().succeeds("sh", "-c", "grep -qF \"$0\" dockerd*.log", text);
+        }
+
+        @Override
+        public String readOverlayTables(String networkId) {
+            String directory = String.valueOf(engine.ingressNamespace().getParent());
+            return engine.host().exec("sh", "-c", ChaosHost.overlayTablesScript(directory, networkId));
+        }
+
+        @Override
         public String holdfast(String arguments) {
             return Machines.holdfast(engine.host(), arguments);
         }

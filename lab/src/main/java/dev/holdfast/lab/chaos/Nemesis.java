@@ -2,6 +2,7 @@ package dev.holdfast.lab.chaos;
 
 import dev.holdfast.lab.AgentCluster;
 import dev.holdfast.lab.Await;
+import dev.holdfast.lab.Engine;
 import dev.holdfast.lab.LabException;
 import dev.holdfast.lab.Swarm;
 import dev.holdfast.lab.WebPages;
@@ -113,13 +114,15 @@ final class Nemesis {
 
     /** Deploys a new release through the first of these managers that is intact and has a leader. */
     private void deploy(List<String> managers) {
-        cluster.disturbances.add(new ChaosCluster.Disturbance(Instant.now(), new Step(Verb.DEPLOY)));
-        boolean accepted = intact(managers).stream()
+        Optional<Engine> available = intact(managers).stream()
                 .map(cluster::engine)
                 .filter(manager -> !Swarm.nodes(manager).isEmpty())
-                .findFirst()
-                .map(cluster::deployNewRelease)
-                .orElse(false);
+                .findFirst();
+        // A deploy that was never sent must not explain an overlap.
+        if (available.isPresent()) {
+            cluster.disturbances.add(new ChaosCluster.Disturbance(Instant.now(), new Step(Verb.DEPLOY)));
+        }
+        boolean accepted = available.map(cluster::deployNewRelease).orElse(false);
         cluster.note(accepted ? "deployed" : "Docker did not accept the deploy");
     }
 

@@ -17,7 +17,7 @@ record Notifications(List<Delivery> deliveries) {
      * @param allowed the keys of the problems that may stay open
      * @param required the keys of the problems that must be open
      */
-    List<String> findUnexpectedState(Set<String> allowed, Set<String> required) {
+    List<Violation> findUnexpectedState(Set<String> allowed, Set<String> required) {
         Set<String> open = new TreeSet<>();
         for (Delivery delivery : deliveries) {
             delivery.message().resolved().forEach(open::remove);
@@ -25,15 +25,20 @@ record Notifications(List<Delivery> deliveries) {
                 open.addAll(delivery.message().firing());
             }
         }
-        return Stream.concat(
-                        open.stream()
-                                .filter(key -> !allowed.contains(key))
-                                .map(key -> "the critical alert " + key + " has not been resolved"),
+        return Stream.<Violation>concat(
+                        open.stream().filter(key -> !allowed.contains(key)).map(Violation.OpenAlert::new),
                         required.stream()
                                 .filter(key -> !open.contains(key))
                                 .sorted()
-                                .map(key -> "there is no open critical alert for " + key))
+                                .map(key -> new Violation.Other("there is no open critical alert for " + key)))
                 .toList();
+    }
+
+    /** Returns whether a critical alert has ever announced this problem. */
+    boolean hasCriticalAlert(String key) {
+        return deliveries.stream()
+                .map(Delivery::message)
+                .anyMatch(message -> message.critical() && message.firing().contains(key));
     }
 
     /**

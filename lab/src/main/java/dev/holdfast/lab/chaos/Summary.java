@@ -7,6 +7,7 @@ import static java.util.stream.Collectors.joining;
 import dev.holdfast.lab.shop.Store;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -15,45 +16,51 @@ import java.util.stream.Stream;
 /** Summarizes all {@link Episode}s of a chaos test run: how long the recoveries took, and what the agents did. */
 final class Summary {
 
-    private final List<Checker.Verdict> verdicts = new ArrayList<>();
+    private final List<Verdict.Kind> verdicts = new ArrayList<>();
+    private final List<Checker.Report> passed = new ArrayList<>();
     private final List<Duration> forceDelays = new ArrayList<>();
     private final List<JournalEntry> operations = new ArrayList<>();
+    private int harmful;
 
-    void add(Episode episode, Checker.Verdict verdict, List<JournalEntry> episodeOperations) {
+    void addVerdict(Verdict.Kind verdict) {
         verdicts.add(verdict);
+    }
+
+    /** Adds the measurements of an episode that ran to its end. */
+    void addMeasurements(Episode episode, Checker.Report report, List<JournalEntry> episodeOperations) {
+        if (report.violations().isEmpty()) {
+            passed.add(report);
+        }
+        if (report.violations().stream().anyMatch(Violation.Harm.class::isInstance)) {
+            harmful++;
+        }
         forceDelays.addAll(episode.forceDelays());
         operations.addAll(episodeOperations);
     }
 
-    int episodes() {
-        return verdicts.size();
-    }
-
-    boolean allPassed() {
-        return passed().count() == verdicts.size();
-    }
-
-    private Stream<Checker.Verdict> passed() {
-        return verdicts.stream().filter(verdict -> verdict.violations().isEmpty());
+    int count(Verdict.Kind verdict) {
+        return Collections.frequency(verdicts, verdict);
     }
 
     String format() {
-        long harmful =
-                verdicts.stream().filter(verdict -> !verdict.harm().isEmpty()).count();
         return formatTimes() + "\n" + formatOperations() + "\n"
-                + "%d of %d episodes passed, and %d harmed data.\n"
-                        .formatted(passed().count(), verdicts.size(), harmful);
+                + "Episodes: %d passed, %d with a known Docker fault, %d failed. In this run, %d harmed data.\n"
+                        .formatted(
+                                count(Verdict.Kind.PASSED),
+                                count(Verdict.Kind.KNOWN_DOCKER_FAULT),
+                                count(Verdict.Kind.FAILED),
+                                harmful);
     }
 
-    /** Omits the recovery times and outages of failed episodes, because they only reflect the checker's timeout. */
+    /** Omits the recovery times and outages of episodes with violations, which may only reflect the checker's timeout. */
     private String formatTimes() {
         StringBuilder table = new StringBuilder(formatRow("Time in seconds", "count", "min", "median", "max"));
         table.append(formatTimes("last fault to forced recovery", forceDelays.stream()));
-        table.append(formatTimes("last step to healthy cluster", passed().map(Checker.Verdict::recovery)));
+        table.append(formatTimes("last step to healthy cluster", passed.stream().map(Checker.Report::recovery)));
         for (Store store : Store.values()) {
             table.append(formatTimes(
                     store.service() + " outage per episode",
-                    passed().map(verdict -> verdict.outages().getOrDefault(store, Duration.ZERO))));
+                    passed.stream().map(report -> report.outages().getOrDefault(store, Duration.ZERO))));
         }
         return table.toString();
     }

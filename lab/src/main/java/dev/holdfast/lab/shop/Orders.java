@@ -2,12 +2,14 @@ package dev.holdfast.lab.shop;
 
 import dev.holdfast.lab.AgentCluster;
 import dev.holdfast.lab.Await;
+import dev.holdfast.lab.Engine;
 import dev.holdfast.lab.Host;
 import java.io.IOException;
 import java.net.Socket;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
@@ -136,25 +138,57 @@ public final class Orders implements AutoCloseable {
                         .orElse(null));
     }
 
+    /**
+     * Reads all orders back inside the store's container, so that the result does not depend on any network. If several
+     * containers answer, the one that has lost the most counts.
+     *
+     * @param service the name of the store's service in the Swarm
+     * @throws LabException if none answers in time
+     */
+    public Count countOnHosts(Duration limit, List<? extends Engine> engines, String service) {
+        return Await.value(service + " to list its orders", limit, () -> {
+            List<Long> acknowledged = acknowledged();
+            return engines.stream()
+                    .flatMap(engine -> engine.get("/containers/json")
+                            .valueStream()
+                            .filter(container -> service.equals(container
+                                    .at("/Labels/com.docker.swarm.service.name")
+                                    .asText()))
+                            .flatMap(container ->
+                                    Shop.readOrders(
+                                            store, engine, container.path("Id").asText())
+                                            .stream()))
+                    .map(kept -> compare(acknowledged, kept))
+                    .max(Comparator.comparingInt(Count::lost))
+                    .orElse(null);
+        });
+    }
+
     /** Like {@link #count(Duration)}, but tries only once, and returns empty if the store does not respond. */
     Optional<Count> count() {
         return countAt(AgentCluster.VIP);
     }
 
     private Optional<Count> countAt(String server) {
-        // Copy the receipts before reading the store, so that an order written in the meantime does not count as lost.
-        List<Long> acknowledged = receipts.stream().map(Receipt::order).toList();
+        List<Long> acknowledged = acknowledged();
         return clients.getFirst().call(() -> {
             try (Socket socket = new Socket()) {
-                Set<Long> kept = store.connect(socket, server).orders();
-                long lost = acknowledged.stream()
-                        .filter(order -> !kept.contains(order))
-                        .count();
-                return Optional.of(new Count(acknowledged.size(), (int) lost));
+                return Optional.of(
+                        compare(acknowledged, store.connect(socket, server).orders()));
             } catch (IOException e) {
                 return Optional.empty();
             }
         });
+    }
+
+    /** Call this before reading the store, so that an order written in the meantime does not count as lost. */
+    private List<Long> acknowledged() {
+        return receipts.stream().map(Receipt::order).toList();
+    }
+
+    private static Count compare(List<Long> acknowledged, Set<Long> kept) {
+        long lost = acknowledged.stream().filter(order -> !kept.contains(order)).count();
+        return new Count(acknowledged.size(), (int) lost);
     }
 
     @Override

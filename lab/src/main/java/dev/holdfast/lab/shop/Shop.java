@@ -9,15 +9,20 @@ import dev.holdfast.lab.LabException;
 import dev.holdfast.lab.Swarm;
 import dev.holdfast.lab.SwarmCluster;
 import dev.holdfast.lab.WebPages;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -216,6 +221,28 @@ public final class Shop {
                 LIBRARY_PATH + redis(sync),
                 "POSTGRES",
                 LIBRARY_PATH + postgres(sync));
+    }
+
+    /** Reads a store's orders from inside its container, or returns empty if no server answers there. */
+    static Optional<Set<Long>> readOrders(Store store, Engine engine, String container) {
+        UnaryOperator<String> run = script -> engine.docker("exec", container, "sh", "-c", LIBRARY_PATH + script);
+        try {
+            return Optional.of(
+                    switch (store) {
+                        case REDIS ->
+                            run.apply("timeout 20 /shop/usr/bin/redis-cli -e --raw smembers orders")
+                                    .lines()
+                                    .map(Long::valueOf)
+                                    .collect(Collectors.toSet());
+                        // Debian's server package does not include psql.
+                        case POSTGRES ->
+                            PostgresSession.readOrders(requests -> Base64.getMimeDecoder()
+                                    .decode(run.apply("echo %s | base64 -d | timeout 20 nc 127.0.0.1 5432 | base64"
+                                            .formatted(Base64.getEncoder().encodeToString(requests)))));
+                    });
+        } catch (IOException | LabException e) {
+            return Optional.empty();
+        }
     }
 
     /** Returns the times at which the store was started on this host, as recorded in its volume. */

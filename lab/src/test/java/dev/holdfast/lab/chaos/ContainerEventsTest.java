@@ -16,6 +16,9 @@ class ContainerEventsTest {
         "start 1 a shop_web; start 2 b shop_web, 0"
     })
     void countsStartsBesideAContainerOnTheSameVolume(String events, int overlaps) {
-        assertThat(ContainerEvents.findOverlaps(events.replace("; ", "\n"))).hasSize(overlaps);
+        assertThat(ContainerEvents.findOverlaps(
+                        "h1",
+                        events.replaceAll("(shop_\\w+)", "$1 r0 service node").replace("; ", "\n")))
+                .hasSize(overlaps);
     }
 }

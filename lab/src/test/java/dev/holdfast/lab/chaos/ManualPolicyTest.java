@@ -10,7 +10,6 @@ import dev.holdfast.lab.EndToEnd;
 import dev.holdfast.lab.Lab;
 import dev.holdfast.lab.shop.FailoverTool;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -68,7 +67,8 @@ class ManualPolicyTest {
 
         checker.awaitHealthy();
         awaitMessage(cluster, "reachable again");
-        assertThat(checker.findHarm(Instant.EPOCH)).isEmpty();
+        assertThat(checker.findHarm()).isEmpty();
+        assertThat(checker.findOverlaps()).isEmpty();
         assertThat(testbed.engines().stream().mapToLong(Dockerd::forceCalls).sum())
                 .isOne();
 

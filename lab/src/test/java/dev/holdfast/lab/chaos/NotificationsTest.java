@@ -17,7 +17,7 @@ class NotificationsTest {
                 alert(true, "old", "h1", "h2"), alert(false, "warning"), resolved(1, "h1", "h2"), alert(true, "h2")));
 
         assertThat(notifications.findUnexpectedState(Set.of("old"), Set.of("old")))
-                .containsExactly("the critical alert h2 has not been resolved");
+                .containsExactly(new Violation.OpenAlert("h2"));
     }
 
     @Test
@@ -25,7 +25,7 @@ class NotificationsTest {
         var notifications = new Notifications(List.of(alert(true, "old"), resolved(1, "old")));
 
         assertThat(notifications.findUnexpectedState(Set.of("old", "slow"), Set.of("old")))
-                .containsExactly("there is no open critical alert for old");
+                .containsExactly(new Violation.Other("there is no open critical alert for old"));
     }
 
     @Test
@@ -34,6 +34,15 @@ class NotificationsTest {
 
         assertThat(notifications.findFalseResolutions(Instant.ofEpochSecond(5), (key, _) -> key.equals("db")))
                 .containsExactly("db was resolved at 1970-01-01T00:00:09Z, although it persisted");
+    }
+
+    @Test
+    void countsOnlyCriticalAlertsAsSent() {
+        var notifications = new Notifications(List.of(alert(true, "db"), resolved(1, "db"), alert(false, "h1")));
+
+        assertThat(List.of("db", "h1", "h2"))
+                .filteredOn(notifications::hasCriticalAlert)
+                .containsExactly("db");
     }
 
     private static Delivery alert(boolean critical, String... keys) {

@@ -8,7 +8,6 @@ import dev.holdfast.lab.EndToEnd;
 import dev.holdfast.lab.Engine;
 import dev.holdfast.lab.Lab;
 import dev.holdfast.lab.shop.FailoverTool;
-import java.time.Instant;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
@@ -25,14 +24,15 @@ class ReturnTest {
         ChaosCluster cluster = new ChaosCluster(lab, testbed);
         Checker checker = new Checker(cluster);
         Nemesis nemesis = new Nemesis(cluster, checker);
+        cluster.updateCollectorAtOnce();
 
         nemesis.run(Step.parse("unplug h1; until down h1; wait 8"));
         checker.awaitHealthy();
-        assertThat(checker.findHarm(Instant.EPOCH)).isEmpty();
+        assertNoOverlapOrHarm(checker);
 
         nemesis.run(Step.parse("cut h4; until down h4; wait 6; deploy; wait 3"));
         checker.awaitHealthy();
-        assertThat(checker.findHarm(Instant.EPOCH)).isEmpty();
+        assertNoOverlapOrHarm(checker);
         AgentProcess agent = testbed.machines().agent(testbed.engine("h3"));
         assertThat(agent.problems()).doesNotContain("volume-shared");
 
@@ -45,7 +45,7 @@ class ReturnTest {
         worker.host().link().restore();
         // The tense depends on whether the old container is still running when the alert is sent.
         awaitMessage(cluster, true, "of shop_collector (are running on|used) the same volume");
-        assertThat(checker.findHarm(Instant.EPOCH)).isNotEmpty();
+        assertThat(checker.findHarm()).isNotEmpty();
     }
 
     @Test
@@ -63,7 +63,13 @@ class ReturnTest {
         manager.docker("node", "update", "--label-rm=evict", "h1");
 
         checker.awaitHealthy();
-        assertThat(checker.findHarm(Instant.EPOCH)).isEmpty();
+        assertNoOverlapOrHarm(checker);
+    }
+
+    /** PostgreSQL's lock makes an overlap harmless, but these tests are about preventing it. */
+    private static void assertNoOverlapOrHarm(Checker checker) {
+        assertThat(checker.findOverlaps()).isEmpty();
+        assertThat(checker.findHarm()).isEmpty();
     }
 
     /** Depending on what else is due, the sentence is the title or a line of the text. */

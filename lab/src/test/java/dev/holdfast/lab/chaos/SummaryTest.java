@@ -26,11 +26,11 @@ class SummaryTest {
         Episode forced = new Episode(Instant.EPOCH, Instant.EPOCH, List.of(ofSeconds(50)), List.of());
         Episode quiet = new Episode(Instant.EPOCH, Instant.EPOCH, List.of(), List.of());
 
-        summary.add(forced, verdict(List.of(), 40), JournalEntry.parse(JOURNAL));
-        summary.add(quiet, verdict(List.of(), 10), List.of());
-        summary.add(quiet, verdict(List.of("redis lost 1 acknowledged writes"), 300), List.of());
+        summary.addMeasurements(forced, report(List.of(), 40), JournalEntry.parse(JOURNAL));
+        summary.addMeasurements(quiet, report(List.of(), 10), List.of());
+        summary.addMeasurements(quiet, report(List.of(new Violation.Unreadable(Store.REDIS)), 300), List.of());
+        List.of(Verdict.Kind.PASSED, Verdict.Kind.PASSED, Verdict.Kind.FAILED).forEach(summary::addVerdict);
 
-        assertThat(summary.allPassed()).isFalse();
         assertThat(summary.format()).isEqualTo("""
                 Time in seconds                 count    min median    max
                 last fault to forced recovery       1     50     50     50
@@ -42,11 +42,11 @@ class SummaryTest {
                 force            none                         1 running
                 pause            away                         1 failure, 1 success
 
-                2 of 3 episodes passed, and 1 harmed data.
+                Episodes: 2 passed, 0 with a known Docker fault, 1 failed. In this run, 1 harmed data.
                 """);
     }
 
-    private static Checker.Verdict verdict(List<String> harm, int recoverySeconds) {
-        return new Checker.Verdict(harm, List.of(), ofSeconds(recoverySeconds), Map.of(Store.REDIS, ofSeconds(7)));
+    private static Checker.Report report(List<Violation> violations, int recoverySeconds) {
+        return new Checker.Report(violations, ofSeconds(recoverySeconds), Map.of(Store.REDIS, ofSeconds(7)));
     }
 }

@@ -1,0 +1,56 @@
+package dev.holdfast.lab.chaos;
+
+import dev.holdfast.lab.chaos.ChaosCluster.Disturbance;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
+
+/**
+ * The facts by which a {@link KnownFault} is recognized, from the whole life of the cluster.
+ *
+ * @param operations the operations in each host's journal
+ * @param alerted whether a critical alert with this key was sent. Without Holdfast, it is true for every key
+ */
+record Evidence(
+        List<Disturbance> disturbances,
+        Map<String, List<JournalEntry>> operations,
+        Predicate<String> alerted,
+        Set<Symptom> symptoms) {
+
+    /** A defect in Docker's state at the end of an episode. Services are named as in the stack file. */
+    sealed interface Symptom {}
+
+    /** The host has logged that it could not add a forwarding entry, and lacks the one for a task of the service. */
+    record LostForwardingEntry(String host, String service) implements Symptom {}
+
+    /** The standalone container, which started at the given time, has an overlay address of the service. */
+    record DuplicateAddress(String service, Instant startedAt) implements Symptom {}
+
+    /** Docker refuses to start the container because its port is allocated, although no container publishes it. */
+    record LeakedPort(String host, String container) implements Symptom {}
+
+    <T extends Symptom> List<T> symptomsOf(Class<T> type) {
+        return symptoms.stream().filter(type::isInstance).map(type::cast).toList();
+    }
+
+    /** Returns when each deploy before the given time began, newest first. */
+    List<Instant> deploysBefore(Instant time) {
+        return disturbances.reversed().stream()
+                .filter(disturbance -> disturbance.step().verb() == Step.Verb.DEPLOY)
+                .map(Disturbance::at)
+                .filter(time::isAfter)
+                .toList();
+    }
+
+    /** Returns whether one of these verbs was performed on the host in this interval. */
+    boolean wasDisturbed(String host, Set<Step.Verb> verbs, Instant from, Instant to) {
+        return disturbances.stream()
+                .filter(disturbance ->
+                        disturbance.at().isAfter(from) && disturbance.at().isBefore(to))
+                .map(Disturbance::step)
+                .anyMatch(
+                        step -> verbs.contains(step.verb()) && step.arguments().contains(host));
+    }
+}
