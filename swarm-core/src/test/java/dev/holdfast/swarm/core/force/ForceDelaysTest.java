@@ -15,9 +15,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.Witness;
+import dev.holdfast.swarm.core.plan.Operation;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.plan.RequiredPolicy;
+import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -151,6 +157,42 @@ class ForceDelaysTest {
         cluster.runSeconds(60);
         cluster.host1.state = NO_LEADER;
         cluster.assertWaitsAfter(BOOT_GRACE, Reason.BOOT_GRACE);
+    }
+
+    @ClusterTest(managers = 2)
+    void skipsBootGraceAfterOwnRestartOfDocker(FakeCluster cluster) {
+        restartDockerByAgent(cluster);
+        cluster.loseHosts(2);
+        cluster.host1.state = DOCKER_DOWN;
+        cluster.runSeconds(20);
+        cluster.host1.state = NO_LEADER;
+        cluster.host1.localState = SwarmSnapshot.LocalState.PENDING;
+        cluster.host1.assertForcesWithin(RECOVERY_DELAY.plus(ROUND));
+    }
+
+    @ClusterTest(managers = 2)
+    void waitsForBootGraceIfHostBootsAfterOwnRestartOfDocker(FakeCluster cluster) {
+        restartDockerByAgent(cluster);
+        cluster.loseHosts(2);
+        cluster.host1.uptime = Duration.ZERO;
+        cluster.host1.localState = SwarmSnapshot.LocalState.PENDING;
+        cluster.host1.restartAgent();
+        cluster.assertWaitsAfter(BOOT_GRACE.minus(ROUND), Reason.BOOT_GRACE);
+    }
+
+    @ClusterTest(managers = 2)
+    void waitsForBootGraceIfDockerStartsLongAfterOwnRestart(FakeCluster cluster) {
+        restartDockerByAgent(cluster);
+        cluster.run(BOOT_GRACE);
+        cluster.loseHosts(2);
+        cluster.host1.localState = SwarmSnapshot.LocalState.PENDING;
+        cluster.assertWaitsAfter(BOOT_GRACE, Reason.BOOT_GRACE);
+    }
+
+    private static void restartDockerByAgent(FakeCluster cluster) {
+        Operation restart = new Operation.RestartDocker(Set.of(), List.of(), /* daemonRunId= */ Optional.empty());
+        cluster.host1.builder.recordAction(
+                new Plan.Act(restart, Reason.RECOVERING, RequiredPolicy.ANY), Result.SUCCESS);
     }
 
     @ClusterTest(managers = 2)
