@@ -149,7 +149,7 @@ final class OperationChecker {
             simulation.reportViolation(Violation.Kind.NOT_JOURNALED, description + ", after " + entry);
             return;
         }
-        if (host.has(Fault.Kind.OBSERVE) && !isFollowUp(host, change, subject)) {
+        if (host.has(Fault.Kind.OBSERVE) && !isFollowUp(host, change)) {
             simulation.reportViolation(Violation.Kind.ACTED_UNDER_OBSERVE_POLICY, description);
         }
         if (isDisabled(change)) {
@@ -191,22 +191,13 @@ final class OperationChecker {
      * Returns whether the change finishes a repair or undoes an agent's own change. Such changes are allowed even
      * under the policy {@code observe}.
      */
-    private boolean isFollowUp(SimulatedHost host, Change change, String subject) {
+    private boolean isFollowUp(SimulatedHost host, Change change) {
         Set<String> journal = journaledActions.get(host);
         boolean forced = journal.contains(Change.FORCE.action);
         boolean restarted = journal.contains(Change.RESTART.action);
         return switch (change) {
             case FORCE, RESET, REMOVE_LINK, LEAVE, DEMOTE, REMOVE, REQUEUE -> false;
-            case PAUSE, SNAPSHOT, RESTART -> forced;
-            // A pause during which a global service was updated can only end through a drain.
-            case DRAIN ->
-                forced
-                        || host.docker
-                                .branch
-                                .store
-                                .findNode(subject)
-                                .filter(RaftStore.Node::isPaused)
-                                .isPresent();
+            case DRAIN, PAUSE, SNAPSHOT, RESTART -> forced;
             case START_SERVICE -> forced || restarted;
             case CLEAR_ATTACHMENT, START_CONTAINER -> restarted;
             case STOP_CONTAINER -> restarted || journal.contains(Change.LEAVE.action);
