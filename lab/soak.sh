@@ -25,7 +25,7 @@ soak() {
     esac
     shift
   done
-  [[ -z $engine || $part == swarm ]] || usage_error "--engine applies only to soak swarm and soak chaos"
+  [[ -z $engine || $part =~ ^(faults|swarm|week|release)$ ]] || usage_error "--engine applies only to soak faults, swarm, chaos, week and release"
   case $part in
     vrrp | faults | keepalived | attack | swarm | week | arm64 | release)
       setup lab
@@ -37,13 +37,13 @@ soak() {
   mkdir -p "$soak_logs"
   case $part in vrrp | fuzz) soak_fuzz "$minutes" ;; esac
   case $part in vrrp | simulation) soak_simulation "$minutes" "$seed" ;; esac
-  case $part in vrrp | faults) soak_faults "$minutes" ;; esac
+  case $part in vrrp | faults) soak_faults "$minutes" "$engine" ;; esac
   case $part in keepalived) soak_schedules lab KeepalivedConfTest 200 $((minutes * 60)) "$seed" ;; esac
   case $part in attack) soak_attack "$minutes" ;; esac
-  case $part in swarm) soak_swarm "$minutes" "$engine" ;; esac
-  case $part in week) soak_week ;; esac
+  case $part in swarm) soak_swarm_with_retries "$minutes" "$engine" ;; esac
+  case $part in week) soak_week "$engine" ;; esac
   case $part in arm64) soak_arm64 ;; esac
-  case $part in release) soak_release ;; esac
+  case $part in release) soak_release "$engine" ;; esac
   soak_report
 }
 
@@ -131,10 +131,12 @@ soak_schedules() {
   soak_note 0 "simulation of $module: $((seed - first)) schedules, seeds $first to $((seed - 1))"
 }
 
+# soak_faults MINUTES ENGINE
 soak_faults() {
-  local end=$((SECONDS + $1 * 60)) rounds=0 ran log status
+  local end=$((SECONDS + $1 * 60)) rounds=0 ran log status engine_root groups='soak & !swarm-matrix & !week & !release'
+  select_engine "$2"
   release_tools
-  tools debootstrap:debootstrap ansible-playbook:ansible-core
+  tools debootstrap:debootstrap
   setup_browser
   unpack_shop
   deploy/common/unpack-debian "$native" "$root/target/debian/ntfy" ntfy
@@ -146,16 +148,17 @@ soak_faults() {
     log=$soak_logs/faults.$rounds.log
     status=0
     find . -path '*/target/surefire-reports' -prune -exec rm -rf {} +
-    soak_maven test -Dgroups='soak & !swarm-matrix & !week' "$soak_parallelism" -Dholdfast.tests.left-out=fuzz >"$log" 2>&1 || status=$?
-    ran=$(count_tests)
-    [[ $ran != 0\ passed,\ 0\ failed,* ]] || { status=1; ran="no test ran; is any tagged soak?"; }
+    soak_maven test -Dmaven.test.failure.ignore -Dgroups="$groups" "$soak_parallelism" -Dholdfast.tests.left-out=fuzz \
+      -Dholdfast.engine.root="$engine_root" >"$log" 2>&1 || status=$?
+    ran="$(count_tests), on Docker $(engine_version "$engine_root")"
+    # Maven ignores failed tests here, because it would otherwise skip the remaining modules.
+    [[ $ran =~ ^[1-9][0-9]*\ passed,\ 0\ failed ]] || status=1
     if [ $status -ne 0 ]; then
-      soak_note $status "faults, round $rounds: $ran" "$log" \
-        "./maven -Pe2e test -Dgroups='soak & !swarm-matrix & !week' -Dholdfast.tests.left-out=fuzz"
+      soak_note $status "faults: $ran, in round $rounds" "$log" "./dev soak faults${2:+ --engine $2}"
       return
     fi
   done
-  soak_note 0 "faults: $rounds rounds, each $ran"
+  soak_note 0 "faults: $ran, in $([ $rounds -eq 1 ] && echo 'one round' || echo "each of $rounds rounds")"
 }
 
 # Each attack gets a twelfth of the time, because there are twelve, including the one that combines all others.
@@ -178,17 +181,23 @@ soak_attack() {
     "./maven -Pe2e test -pl lab -am -Dgroups=attack -Dholdfast.tests.left-out=fuzz -Dholdfast.attack.seconds=$seconds"
 }
 
-# Resumes where the previous run stopped. Failed tests are retried once no postponed tests are left.
+# Failed tests are retried once no postponed tests are left.
+soak_swarm_with_retries() {
+  local table=$root/lab/target/swarm-matrix${2:+-$2}
+  [ ! -e "$table.progress" ] || grep -q '^postponed ' "$table.progress" || sed -i '/^failed /d' "$table.progress"
+  soak_swarm "$1" "$2" "$table"
+}
+
+# soak_swarm MINUTES ENGINE TABLE: writes TABLE.md and TABLE.json, and resumes where the previous run stopped.
 soak_swarm() {
-  local minutes=$1 engine=$2 engine_root='' log=$soak_logs/swarm.log status=0 table=$root/lab/target/swarm-matrix${2:+-$2}
+  local minutes=$1 engine=$2 table=$3 engine_root log=$soak_logs/swarm.log status=0
   local progress=$table.progress result counts=''
-  [ -z "$engine" ] || engine_root=$(engine_root "$engine") || die "could not get the Docker Engine of $engine; see the errors above"
+  select_engine "$engine"
+  unpack_shop
   say "dev: building Holdfast"
   build
-  mkdir -p lab/target
   [ -e "$progress" ] || rm -f "$table.json" "$table.md"
   touch "$progress"
-  grep -q '^postponed ' "$progress" || sed -i '/^failed /d' "$progress"
   sed -i '/^postponed /d' "$progress"
   say "dev: results are written to ${table#"$root"/}.md; to start over, remove ${progress#"$root"/}"
   soak_maven test -pl lab -am -Dgroups=swarm-matrix "$soak_parallelism" -Dholdfast.tests.left-out=fuzz \
@@ -196,20 +205,21 @@ soak_swarm() {
     ${minutes:+"-Dholdfast.swarm.deadline=$(($(date +%s) + minutes * 60))"} >"$log" 2>&1 || status=$?
   for result in passed failed postponed; do counts+=", $(grep -c "^$result " "$progress" || true) $result"; done
   if [ ! -s "$progress" ] || grep -q '^failed ' "$progress"; then status=1; fi
-  soak_note $status "swarm, all parts so far:${counts#,}" "$log" "./dev soak swarm${engine:+ --engine $engine}"
+  soak_note $status "swarm:${counts#,}, on Docker $(engine_version "$engine_root")" "$log" "./dev soak swarm${engine:+ --engine $engine}"
 }
 
 soak_week() {
-  local log=$soak_logs/week.log status=0
+  local log=$soak_logs/week.log status=0 engine_root
+  select_engine "$1"
   unpack_shop
   say "dev: building Holdfast"
   build
   say "dev: simulating a week, which takes about 15 minutes; the log is ${log#"$root"/}"
   find . -path '*/target/surefire-reports' -prune -exec rm -rf {} +
   soak_maven test -pl lab -am -Dtest=WeekSoakTest -Dsurefire.failIfNoSpecifiedTests=false -Dholdfast.tests.left-out=fuzz \
-    >"$log" 2>&1 || status=$?
+    -Dholdfast.engine.root="$engine_root" >"$log" 2>&1 || status=$?
   grep '^week: ' "$log" || status=1
-  soak_note $status "week: $(count_tests)" "$log" "./dev soak week"
+  soak_note $status "week: $(count_tests), on Docker $(engine_version "$engine_root")" "$log" "./dev soak week${1:+ --engine $1}"
 }
 
 # The chaos test has its own options and summary. It checks the recipes itself, because only the built lab can parse
@@ -243,8 +253,8 @@ soak_chaos() {
     mkdir -p "$machines"
     machine_kernel "$machines"
     machine_disk "$machines" "${engine:-trixie}"
-  elif [ -n "$engine" ]; then
-    engine_root=$(engine_root "$engine") || die "could not get the Docker Engine of $engine; see the errors above"
+  else
+    select_engine "$engine"
   fi
   say "dev: building Holdfast"
   build lab
@@ -291,6 +301,17 @@ machine_disk() {
   rm -rf "$system/etc/hostname" "$system/var/lib/dbus/machine-id" "$system/var/cache/apt" "$1/disk"
   : >"$system/etc/machine-id"
   mke2fs -q -t ext4 -E lazy_itable_init=0 -d "$system" "$1/disk" 8G >/dev/null
+}
+
+# select_engine [RELEASE]: sets $engine_root, which is empty for the installed engine.
+select_engine() {
+  engine_root=''
+  [ -z "$1" ] || engine_root=$(engine_root "$1") || die "could not get the Docker Engine of $1; see the errors above"
+}
+
+# engine_version ROOT: prints the version of the engine in that root directory, or of the installed one.
+engine_version() {
+  ${1:+chroot "$1"} dockerd --version | sed 's/^Docker version \([0-9.]*\).*/\1/'
 }
 
 # Prints the root directory of a Debian release with its Docker Engine, and unpacks it first if necessary.
@@ -352,7 +373,8 @@ check_release() {
 }
 
 soak_release() {
-  local log=$soak_logs/release.log status=0
+  local log=$soak_logs/release.log status=0 engine_root
+  select_engine "$1"
   release_tools
   tools debootstrap:debootstrap ansible-playbook:ansible-core
   say "dev: building a complete release with a test key"
@@ -360,9 +382,10 @@ soak_release() {
   soak_note $status "complete release: $(tail -n 1 "$log")" "$log" "./dev soak release"
   [ $status -eq 0 ] || return 0
   find . -path '*/target/surefire-reports' -prune -exec rm -rf {} +
-  soak_maven test -pl lab -am -Dtest=ReleaseTest,ContainerTest,HandMadeContainerTest,ContainerStoryTest,DebianPackageTest,SwitchFromKeepalivedTest,TutorialTest -Dsurefire.failIfNoSpecifiedTests=false -Dholdfast.tests.left-out=fuzz \
-    >"$log" 2>&1 || status=$?
-  soak_note $status "release: $(count_tests)" "$log" "./dev soak release"
+  soak_maven test -pl lab -am -Dgroups=release -Dholdfast.tests.left-out=fuzz -Dholdfast.engine.root="$engine_root" \
+    >>"$log" 2>&1 || status=$?
+  [[ $(count_tests) != 0\ passed* ]] || status=1
+  soak_note $status "installations: $(count_tests)" "$log" "./dev soak release${1:+ --engine $1}"
 }
 
 # soak_note STATUS DESCRIPTION [LOG COMMAND [FILE]]

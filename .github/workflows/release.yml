@@ -21,6 +21,32 @@ jobs:
   test:
     uses: ./.github/workflows/test.yml
 
+  # These suites contain all tests that are tagged "soak", which the test workflow leaves out.
+  safety:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 360
+    strategy:
+      matrix:
+        suite: [faults, swarm, week, release]
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: 25
+      - name: Install Debian's archive keys
+        run: sudo apt-get update && sudo apt-get install -y debian-archive-keyring
+      - run: sudo --preserve-env=JAVA_HOME ./dev soak ${{ matrix.suite }} --engine trixie
+      - uses: actions/upload-artifact@v4
+        if: failure()
+        with:
+          name: safety-${{ matrix.suite }}
+          path: |
+            target/soak
+            lab/target/lab-dumps
+
   build:
     runs-on: ubuntu-24.04
     timeout-minutes: 60
@@ -61,7 +87,7 @@ jobs:
             target/notes.md
 
   image:
-    needs: test
+    needs: [test, safety]
     strategy:
       matrix:
         include:
@@ -88,7 +114,7 @@ jobs:
 
   # Only this job has access to the signing key. It runs no build, so no plugin or library can read the key.
   sign:
-    needs: [test, build]
+    needs: [test, safety, build]
     runs-on: ubuntu-24.04
     timeout-minutes: 15
     environment: signing

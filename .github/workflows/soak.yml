@@ -17,7 +17,7 @@ jobs:
       matrix:
         # The swarm suite runs the full matrix, including the tests for data safety, public stacks and an isolated
         # worker.
-        part: [fuzz, simulation, faults, keepalived, attack, chaos, week, swarm]
+        part: [fuzz, simulation, faults, keepalived, attack, chaos, week, swarm, release]
     steps:
       - uses: actions/checkout@v5
         with:

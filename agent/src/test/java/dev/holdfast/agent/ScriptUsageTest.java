@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 class ScriptUsageTest {
     private static final List<String> SCRIPTS =
-            List.of("dev", "lab/soak.sh", "deploy/tar/install.sh", "deploy/release/install.sh");
+            List.of("dev", "lab/soak.sh", "lab/release-check.sh", "deploy/tar/install.sh", "deploy/release/install.sh");
     private static final List<String> FIRST_STEPS =
             List.of("maven", ".mvn/find-jdk", "bin/id", "bin/apt-get", "bin/docker", "bin/git", "bin/mktemp");
 
@@ -44,6 +44,7 @@ class ScriptUsageTest {
                 "./dev help soak",
                 "./dev soak chaos --help",
                 "./dev soak chaos help",
+                "./dev release-check --help",
                 "./dev test -h",
                 "./dev image help",
                 "deploy/tar/install.sh --help",
@@ -75,6 +76,8 @@ class ScriptUsageTest {
                 "./dev bench vrrp --quik",
                 "./dev bench vrrp --json",
                 "./dev bench heal-time --quick",
+                "./dev release-check chaos swarms",
+                "./dev release-check --directory",
                 "./dev soak choas",
                 "./dev soak fuzz --minutes 0",
                 "./dev soak chaos --episode 3",
@@ -100,6 +103,7 @@ class ScriptUsageTest {
                 "./dev bench vrrp --quick --only handover,memory --json out.json",
                 "./dev soak chaos --engine trixie --seed 7 --tidy --with keepalived 'cut h1; wait 8'",
                 "./dev soak chaos --machines --episodes=2",
+                "./dev release-check --directory results test week",
                 "deploy/tar/install.sh --remove"
             })
     void startsWorkWithValidArguments(String command) throws Exception {

@@ -126,11 +126,14 @@ public final class Dockerd extends Engine implements AutoCloseable {
      * later, as {@code docker exec} does, starts at the root of that namespace.
      */
     private String pivotRootScript(Path root) {
+        // Docker needs the host's directory, and also its own if it is not the distribution's.
+        String directories =
+                host.directory() + PROGRAM.map(path -> " " + path.getParent()).orElse("");
         return """
                 mount --bind %1$s %1$s && for kernel in proc sys dev; do mount --rbind /$kernel %1$s/$kernel; done &&
                 mount -t tmpfs tmpfs %1$s/run && mount -t tmpfs tmpfs %1$s/tmp &&
-                mkdir -p %1$s%2$s && mount --bind %2$s %1$s%2$s &&
-                cd %1$s && pivot_root . mnt && cd / && umount -l /mnt/proc /mnt/sys /mnt/dev""".formatted(root, host.directory());
+                for each in %2$s; do mkdir -p %1$s$each && mount --bind $each %1$s$each || exit; done &&
+                cd %1$s && pivot_root . mnt && cd / && umount -l /mnt/proc /mnt/sys /mnt/dev""".formatted(root, directories);
     }
 
     /** Waits until the engine responds and has the test image. */

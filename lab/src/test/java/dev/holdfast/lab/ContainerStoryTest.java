@@ -34,6 +34,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
  */
 @EndToEnd
 @Tag("soak")
+@Tag("release")
 @Execution(ExecutionMode.CONCURRENT)
 @Timeout(value = 40, unit = TimeUnit.MINUTES)
 class ContainerStoryTest {

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.parallel.ResourceLock;
 /** Tests the container image on real Docker daemons, using the shipped Compose file and the how-to's commands. */
 @EndToEnd
 @Tag("soak")
+@Tag("release")
 @ResourceLock("engines")
 @Timeout(value = 25, unit = TimeUnit.MINUTES)
 class ContainerTest {

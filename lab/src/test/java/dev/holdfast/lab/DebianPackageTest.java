@@ -23,6 +23,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @EndToEnd
 @Tag("soak")
+@Tag("release")
 class DebianPackageTest {
     private static final Duration SOON = Duration.ofSeconds(30);
     private static final String UNIT = "holdfast.service";

@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Timeout;
 /** Tests containers that users start with their own flags, on real Docker daemons. */
 @EndToEnd
 @Tag("soak")
+@Tag("release")
 @Timeout(value = 25, unit = TimeUnit.MINUTES)
 class HandMadeContainerTest {
     private static final String SOCKET = "-v \\S+docker.sock ";

@@ -24,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Installs and upgrades Holdfast on fresh hosts with a real systemd, from a signed download site on a lab host. */
 @EndToEnd
 @Tag("soak")
+@Tag("release")
 class ReleaseTest {
     private static final Duration SOON = Duration.ofSeconds(60);
     private static final String URL = "http://10.77.0.99:8000";

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @EndToEnd
 @Tag("soak")
+@Tag("release")
 @Timeout(1200)
 class SwitchFromKeepalivedTest {
     private static final Duration SOON = Duration.ofSeconds(90);

@@ -26,6 +26,7 @@ import org.junit.jupiter.api.Test;
  */
 @EndToEnd
 @Tag("soak")
+@Tag("release")
 class TutorialTest {
     private static final Duration SOON = Duration.ofMinutes(3);
     private static final String COMPUTER = "192.168.1.1";
