@@ -110,8 +110,7 @@ final class DockerClaimants {
             boolean toldToStop = signals.containsKey(id) && isStopSignal(api, id, signals.get(id));
             boolean hasEnded = ENDED_STATES.contains(text(container.getState()));
             // A container that has crashed stays in the list, so that the crash is reported. One that someone has
-            // stopped
-            // does not. Without Docker's events, the two cannot be told apart.
+            // stopped does not. Without Docker's events, the two cannot be told apart.
             boolean hasCrashed = hasEnded && signalsKnown && !toldToStop;
             if (!hasEnded || hasCrashed) {
                 claimants.add(toClaimant(api, container, toldToStop));

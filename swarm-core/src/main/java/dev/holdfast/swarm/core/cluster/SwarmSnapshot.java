@@ -79,6 +79,14 @@ public record SwarmSnapshot(
         return nodeId.flatMap(this::node);
     }
 
+    /**
+     * Returns whether a forced recovery has removed this manager from Raft. It can keep forwarding requests to the new
+     * leader for a minute, and so seems to have a leader until it is evicted.
+     */
+    public boolean isRemovedFromRaft() {
+        return self().filter(SwarmNode::isOutsideRaft).isPresent();
+    }
+
     public boolean isOwnNode(String id) {
         return nodeId.equals(Optional.of(id));
     }

@@ -8,6 +8,7 @@ import dev.holdfast.swarm.core.peer.ForceReport;
 import dev.holdfast.swarm.core.peer.ForceReport.Superseded;
 import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.core.time.Timestamp;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -112,8 +113,7 @@ public record LostManagers(
         }
         // Docker reports a manager that has been evicted from Raft as a worker.
         if (snapshot.state() == SwarmState.WORKER && !lost.isEmpty() && !evicted) {
-            boolean hadLeader = world.docker().lastLeaderId().isPresent()
-                    && world.docker().leaderSeenAt().isYoungerThan(EVICTION_WINDOW, world.now());
+            boolean hadLeader = hadWorkingQuorumWithin(EVICTION_WINDOW, world);
             return new LostManagers(lost, hadLeaderUntil, true, hadLeader, superseded);
         }
         if (snapshot.state() == SwarmState.HAS_LEADER && snapshot.cluster().isPresent()) {
@@ -139,9 +139,26 @@ public record LostManagers(
         List<LostManager> stillLost = findLostManagers(snapshot, world);
         // Once a lost manager is back, the current leader may stem from its forced recovery, and proves nothing about
         // the old quorum.
-        Instant leaderUntil = returned.isEmpty() ? estimateLeaderUntil(stillLost, now) : hadLeaderUntil;
+        boolean quorumWorks = returned.isEmpty() && hadWorkingQuorumWithin(DockerState.LEADER_GAP, world);
+        Instant leaderUntil = quorumWorks ? estimateLeaderUntil(stillLost, now) : hadLeaderUntil;
         Optional<Superseded> recentNotice = superseded.filter(notice -> notice.isRecent(now));
         return new LostManagers(stillLost, leaderUntil, false, false, recentNotice);
+    }
+
+    /**
+     * Returns whether this node has recently had a leader under which changes may have been made. A leader that only
+     * reappears briefly does not show that: a frozen manager still reports its old leader when it resumes,
+     * and managers that reconnect together can elect one just before they are evicted. Such a leader counts only if
+     * Docker has announced a change.
+     */
+    private static boolean hadWorkingQuorumWithin(Duration time, World world) {
+        DockerState docker = world.docker();
+        boolean brief = docker.leaderRegainedAt()
+                .filter(regained -> regained.isYoungerThan(EVICTION_WINDOW, docker.leaderSeenAt()))
+                .isPresent();
+        Timestamp lastChange = world.queryResults().lastEvents().get(Query.EventType.SERVICE);
+        boolean changed = lastChange != null && lastChange.isFresh(EVICTION_WINDOW, docker.leaderSeenAt());
+        return docker.hadLeaderWithin(time, world.now()) && (!brief || changed);
     }
 
     /**
@@ -161,9 +178,8 @@ public record LostManagers(
 
     private List<LostManager> findLostManagers(SwarmSnapshot snapshot, World world) {
         List<LostManager> result = new ArrayList<>();
-        // A manager that a forced recovery has removed from Raft can keep forwarding requests to the new leader for
-        // a minute. The lost managers then look healthy, but this node is about to be evicted.
-        boolean isRemoved = snapshot.self().filter(SwarmNode::isOutsideRaft).isPresent();
+        // If this node is about to be evicted, the lost managers only look healthy because it sees the forced cluster.
+        boolean isRemoved = snapshot.isRemovedFromRaft();
         // A manager that was demoted while it was lost stays on the list, because it is unaware of the demotion and can
         // still force a new cluster.
         for (LostManager manager : lost) {

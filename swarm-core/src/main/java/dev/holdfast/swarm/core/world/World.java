@@ -70,7 +70,7 @@ public record World(
                 KnownPeers.DISABLED,
                 QueryResults.EMPTY,
                 ActionHistory.EMPTY,
-                new DockerState(Optional.empty(), now, Optional.empty()),
+                new DockerState(Optional.empty(), now, Optional.empty(), Optional.empty()),
                 saved,
                 TransientState.initial(now, saved));
     }

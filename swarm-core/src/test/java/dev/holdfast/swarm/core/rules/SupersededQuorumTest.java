@@ -11,6 +11,8 @@ import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.PartitionFindings;
 import dev.holdfast.swarm.core.gate.HeartbeatFactory;
+import dev.holdfast.swarm.core.world.Observation;
+import dev.holdfast.swarm.core.world.Query;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -125,6 +127,65 @@ class SupersededQuorumTest {
         workThenPowerOff(workingSeconds, offSeconds);
         reuniteAfterForceByM3(secondsSinceForce);
         assertWarningEverywhere(warns ? OUTDATED_STATE : NO_WARNING);
+    }
+
+    /**
+     * A frozen leader keeps answering as the leader for some seconds after it resumes. Managers that reconnect or boot
+     * together can also elect a leader before they are evicted.
+     */
+    @ParameterizedTest
+    @CsvSource({"false, false", "false, true", "true, false", "true, true"})
+    void doesNotWarnAboutLeaderThatOnlyReappearedBrieflyAfterForce(boolean rebooted, boolean evicted) {
+        workThenPowerOff(/* workingSeconds= */ 4, /* offSeconds= */ 60);
+        if (rebooted) {
+            builder.restartAgent().withDocker(SwarmState.NO_LEADER).runSeconds(1);
+        }
+        builder.withLeader(leader(1), manager(2), unreachable(3)).runSeconds(25);
+        if (evicted) {
+            builder.withDocker(SwarmState.WORKER).runSeconds(20);
+        }
+        reuniteAfterForceByM3(/* secondsAgo= */ evicted ? 66 : 46);
+        assertWarningEverywhere(NO_WARNING);
+    }
+
+    /** After it has resumed, m1 forwards its requests to the forced cluster, in which m2 has not reappeared yet. */
+    @Test
+    void doesNotTakeLeaderOfForcedClusterForItsOwn() {
+        builder.withLeader(manager(1), manager(2), leader(3)).runSeconds(60);
+        builder.withLeader(manager(1), unreachable(2), leader(3));
+        workThenPowerOff(/* workingSeconds= */ 4, /* offSeconds= */ 60);
+        builder.withLeader(outsideRaft(1), unreachable(2), leader(3)).runSeconds(60);
+        builder.withDocker(SwarmState.WORKER).runSeconds(20);
+        reuniteAfterForceByM3(/* secondsAgo= */ 101);
+        assertWarningEverywhere(NO_WARNING);
+    }
+
+    @Test
+    void warnsIfSwarmWasChangedWhileLeaderBrieflyReappeared() {
+        workThenPowerOff(/* workingSeconds= */ 4, /* offSeconds= */ 60);
+        builder.runSeconds(10);
+        builder.apply(new Observation.DockerEvent(
+                Query.EventType.SERVICE, builder.world().now()));
+        builder.runSeconds(15).withDocker(SwarmState.WORKER).runSeconds(20);
+        reuniteAfterForceByM3(/* secondsAgo= */ 66);
+        assertWarningEverywhere(SPLIT_BRAIN);
+    }
+
+    /** The agent cannot know for how long there has been a leader, or what was changed before it started. */
+    @Test
+    void warnsIfAgentStartedUnderLeaderThatWasThenEvicted() {
+        workThenPowerOff(/* workingSeconds= */ 4, /* offSeconds= */ 60);
+        builder.restartAgent().runSeconds(10).withDocker(SwarmState.WORKER).runSeconds(20);
+        reuniteAfterForceByM3(/* secondsAgo= */ 66);
+        assertWarningEverywhere(SPLIT_BRAIN);
+    }
+
+    @Test
+    void warnsIfQuorumResumedAndKeptWorkingAfterForce() {
+        workThenPowerOff(/* workingSeconds= */ 4, /* offSeconds= */ 60);
+        builder.runSeconds(WORKING_SECONDS);
+        reuniteAfterForceByM3(/* secondsAgo= */ WORKING_SECONDS + 21);
+        assertWarningEverywhere(SPLIT_BRAIN);
     }
 
     @Test
