@@ -37,6 +37,7 @@ nav:
           - how-to/container.md
           - how-to/keepalived.md
           - how-to/ansible.md
+          - how-to/vip-only.md
           - how-to/two-hosts.md
           - how-to/fence-check.md
           - how-to/cloud.md
