@@ -46,6 +46,7 @@ class SilentOutagesSoakTest {
         softly.check(this::blockGossipOnMaster);
         softly.check(this::stopDockerOnTwoManagers);
         softly.check(this::moveHostToItsOwnSwarm);
+        softly.check(this::failCheckOnEveryHost);
         softly.assertAll();
     }
 
@@ -94,8 +95,12 @@ class SilentOutagesSoakTest {
     private void moveHostToItsOwnSwarm() {
         String oldNode = m2.get("/info").at("/Swarm/NodeID").asText();
         m2.docker("swarm", "leave", "--force");
+        expectAlert("different-swarm/m2", LIMIT, "is in no Swarm", "Rejoin m2");
         m2.docker("swarm", "init", "--advertise-addr", m2.host().address());
-        expectAlert("different-swarm/m2", LIMIT, "Rejoin m2");
+        Await.until(
+                "the new Swarm to be reported",
+                LIMIT,
+                () -> Machines.holdfast(m3.host(), "status").contains("m2 is in a different Swarm"));
         Await.untilEqual("the only problem", LIMIT, this::rootCauses, List.of("different-swarm/m2"));
         softly.assertThat(machines.agent(m2).vrrpState("VI_1")).isEqualTo("FAULT");
         String status = Machines.holdfast(m3.host(), "status");
@@ -110,6 +115,20 @@ class SilentOutagesSoakTest {
         Swarm.join(m1, m2, "manager");
         awaitNoProblems();
         machines.agent(m2).awaitVrrpState("VI_1", "BACKUP", LIMIT);
+    }
+
+    /** Adds the check that the documentation recommends, although no host runs a proxy. */
+    private void failCheckOnEveryHost() {
+        for (Dockerd engine : cluster.managers()) {
+            machines.agent(engine).reload(engine.host().read("holdfast.conf") + """
+
+                    holdfast.vrrp {
+                      checks.site { http = "http://127.0.0.1/", host = "shop.example.com", weight = -50 }
+                      instances.VI_1 { track.checks = [site], preempt = true }
+                    }
+                    """);
+        }
+        expectAlert("health-check-fails/" + AgentCluster.VIP, LIMIT, "clients may get errors");
     }
 
     private void createService(Dockerd engine, String name) {

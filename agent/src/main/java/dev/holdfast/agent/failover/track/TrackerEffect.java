@@ -1,7 +1,9 @@
 package dev.holdfast.agent.failover.track;
 
+import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import dev.holdfast.config.TrackConfig.TrackerReference;
+import dev.holdfast.config.TrackerKind;
 import dev.holdfast.vrrp.policy.EffectivePriority.TrackerState;
 import dev.holdfast.vrrp.policy.RiseFall;
 
@@ -21,6 +23,14 @@ public record TrackerEffect(@JsonUnwrapped TrackerStatus tracker, int weight, in
         }
         TrackerState state = state(tracked, tracker);
         return new TrackerEffect(tracker, tracked.weight(), state.contribution(), state.isFault());
+    }
+
+    /** Returns whether this is an HTTP, TCP or DNS check whose failure costs the host its weight. */
+    @JsonIgnore
+    public boolean isFailingCheck() {
+        return tracker.kind() == TrackerKind.CHECK
+                && tracker.state() == RiseFall.State.DOWN
+                && points < Math.max(weight, 0);
     }
 
     /** Combines a tracker's status with the weight that an instance gives it, as input for the priority calculation. */

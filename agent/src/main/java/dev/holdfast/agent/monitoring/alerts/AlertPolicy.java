@@ -248,9 +248,15 @@ final class AlertPolicy {
                         history.open().stream().noneMatch(alert -> alert.id().equals(problem.id())));
     }
 
-    /** Returns the URL of this host's HTTP server, without a path. It avoids the VIP, which may be what has failed. */
+    /**
+     * Returns the URL of this host's HTTP server, without a path, unless only this host can reach it. The URL avoids the
+     * VIP, which may be what has failed.
+     */
     private Optional<String> findHttpOrigin(Presence presence) {
         InetSocketAddress listen = httpAddress.get();
+        if (listen.getAddress().isLoopbackAddress()) {
+            return Optional.empty();
+        }
         return (listen.getAddress().isAnyLocalAddress()
                         ? presence.findOwnAddress()
                         : Optional.of(listen.getHostString()))

@@ -142,7 +142,7 @@ final class MessageComposer {
         }
         addStillOpen();
         if (ended.stream().anyMatch(MessageComposer::isAboutHost)) {
-            return finish(AlertMessage.Kind.RESOLVED, Event.Level.OK, resolvedTitle(ended));
+            return finish(AlertMessage.Kind.RESOLVED, Event.Level.OK, withOpenError(resolvedTitle(ended)));
         }
         problems.firing().stream()
                 .filter(problem -> problem.present() && problem.finding().code() == FindingCode.HOST_UNREACHABLE)
@@ -155,14 +155,27 @@ final class MessageComposer {
     Draft resolved(List<Alert> ended) {
         addResolved(ended);
         addStillOpen();
-        return finish(AlertMessage.Kind.RESOLVED, Event.Level.OK, resolvedTitle(ended));
+        return finish(AlertMessage.Kind.RESOLVED, Event.Level.OK, withOpenError(resolvedTitle(ended)));
     }
 
     /** Announces failovers whose cause ended too quickly to raise an alert. */
     Draft briefFailover() {
         lines.add(describeVips(history.failovers()));
         addStillOpen();
-        return finish(AlertMessage.Kind.RESOLVED, Event.Level.OK, "Resolved: a VIP was briefly unavailable");
+        return finish(
+                AlertMessage.Kind.RESOLVED, Event.Level.OK, withOpenError("Resolved: a VIP was briefly unavailable"));
+    }
+
+    /** Adds the most urgent open error, because a title with only good news would suggest that all is well. */
+    private String withOpenError(String title) {
+        List<Finding> errors = problems.firing().stream()
+                .filter(Problem::present)
+                .map(Problem::finding)
+                .filter(Finding::needsCriticalAlert)
+                .toList();
+        return errors.isEmpty()
+                ? title
+                : title + " (still open: " + Headline.of(errors, report).text() + ")";
     }
 
     /** Returns whether the failover happened after the problem began. */

@@ -74,8 +74,8 @@ public final class ClusterFindings {
     /** Adds the findings that an agent has reported, completed with what the other reports show. */
     private void addReported(Agent agent) {
         boolean inDifferentSwarm = agent.reportsDifferentSwarm();
-        if (inDifferentSwarm) {
-            findings.add(explainDifferentSwarm(agent));
+        if (inDifferentSwarm || agent.swarm().filter(SwarmReport::hasNoSwarm).isPresent()) {
+            explainDifferentSwarm(agent).ifPresent(findings::add);
         }
         agent.status().stream()
                 .flatMap(status -> status.problems().stream())
@@ -97,10 +97,10 @@ public final class ClusterFindings {
     }
 
     /**
-     * Replaces a host's finding that it is in a different Swarm. The remedy removes nodes, so its values come from a
-     * manager of the cluster's Swarm rather than from that host.
+     * Reports a host that is in a different Swarm, or that is in none although the cluster's Swarm still lists it. The
+     * remedy removes nodes, so its values come from a manager of the cluster's Swarm rather than from that host.
      */
-    private Finding explainDifferentSwarm(Agent agent) {
+    private Optional<Finding> explainDifferentSwarm(Agent agent) {
         Optional<Agent> manager = presence.findHostWithLeader()
                 .or(() -> agents.stream()
                         .filter(other ->
@@ -110,7 +110,12 @@ public final class ClusterFindings {
                 .flatMap(swarm -> swarm.membership().nodes().stream())
                 .filter(node -> agent.hostsNode(node) && agents.stream().noneMatch(other -> runsOn(other, node)))
                 .toList();
-        return Finding.of(FindingCode.DIFFERENT_SWARM, agent.name())
+        boolean inNoSwarm = !agent.reportsDifferentSwarm();
+        if (inNoSwarm && oldNodes.isEmpty()) {
+            return Optional.empty();
+        }
+        return Optional.of(Finding.of(FindingCode.DIFFERENT_SWARM, agent.name())
+                .with("inNoSwarm", inNoSwarm)
                 .with(Finding.RUN_ON, manager.map(Agent::name))
                 .with(
                         "oldNodes",
@@ -121,7 +126,7 @@ public final class ClusterFindings {
                                 .filter(node -> node.role().equals(Optional.of(NodeRole.MANAGER)))
                                 .map(SwarmMembership.Node::id)
                                 .toList())
-                .asLocal(agent.name());
+                .asLocal(agent.name()));
     }
 
     private static boolean runsOn(Agent agent, SwarmMembership.Node node) {

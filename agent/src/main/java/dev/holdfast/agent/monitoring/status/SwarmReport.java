@@ -197,6 +197,14 @@ public record SwarmReport(
                 || is(SwarmState.STARTING);
     }
 
+    /** Returns whether Docker is in no Swarm, other than because Holdfast is making the node rejoin. */
+    boolean hasNoSwarm() {
+        return is(SwarmState.INACTIVE)
+                && repairs.stream()
+                        .filter(repair -> repair.name().equals(Rules.REJOIN.label()))
+                        .allMatch(repair -> repair.decision().isIdle());
+    }
+
     /** Returns whether the latest poll found the given state. */
     public boolean is(SwarmState state) {
         return lastPoll.state().equals(Optional.of(state));

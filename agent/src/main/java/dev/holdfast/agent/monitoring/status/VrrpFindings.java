@@ -1,6 +1,7 @@
 package dev.holdfast.agent.monitoring.status;
 
 import dev.holdfast.agent.failover.track.TrackerEffect;
+import dev.holdfast.agent.failover.track.TrackerStatus;
 import dev.holdfast.agent.monitoring.status.AddressGroup.Member;
 import dev.holdfast.agent.monitoring.status.ClusterReport.Agent;
 import dev.holdfast.agent.monitoring.status.ClusterReport.UnreachableReason;
@@ -70,6 +71,7 @@ final class VrrpFindings {
         for (AddressGroup group : AddressGroup.of(agents)) {
             checkSeveralMasters(group);
             checkNoMaster(group);
+            checkMasterHealth(group);
             checkSuccessor(group);
             checkTransports(group);
             checkPriorities(group);
@@ -140,6 +142,29 @@ final class VrrpFindings {
                 withoutVips(FindingCode.NO_MASTER)
                         .with("hostsUnreachable", unreachableCount > 0)
                         .with("maintenance", agents.stream().anyMatch(Agent::isInMaintenance)));
+    }
+
+    /**
+     * Reports a check that keeps failing on the MASTER, which means that no other host does better. Scripts are left
+     * out, because a script with a weight often just expresses a preference for a host.
+     */
+    private void checkMasterHealth(AddressGroup group) {
+        for (Member master : group.membersIn(VrrpState.MASTER)) {
+            List<TrackerStatus> failing = master.instance().trackers().stream()
+                    .filter(TrackerEffect::isFailingCheck)
+                    .map(TrackerEffect::tracker)
+                    .toList();
+            if (!failing.isEmpty()) {
+                Finding finding = withoutVips(FindingCode.HEALTH_CHECK_FAILS)
+                        .with(
+                                "checks",
+                                failing.stream().map(TrackerStatus::name).toList())
+                        .with("result", failing.getFirst().detail())
+                        .with("owner", master.host());
+                // The checked service may be waiting for a host that is rebooting.
+                add(group, agents.stream().anyMatch(presence::isAbsencePlanned) ? finding.asTemporaryNote() : finding);
+            }
+        }
     }
 
     private void checkSuccessor(AddressGroup group) {

@@ -44,7 +44,8 @@ class IncidentNotificationsTest {
         cluster.run(90);
 
         assertThat(cluster.messages()).hasSize(3);
-        assertThat(lastMessage().title()).isEqualTo("Resolved: cube03 is reachable again");
+        assertThat(lastMessage().title())
+                .isEqualTo("Resolved: cube03 is reachable again (still open: old is not running)");
         assertThat(lastMessage().text()).contains("\nStill open: old ");
     }
 
@@ -526,7 +527,10 @@ class IncidentNotificationsTest {
         cube03.setPlugged(true);
         cluster.run(400);
 
-        assertThat(titles()).endsWith("db was moved to cube02 without its data", "Resolved: cube03 is reachable again");
+        assertThat(titles())
+                .endsWith(
+                        "db was moved to cube02 without its data",
+                        "Resolved: cube03 is reachable again (still open: db was moved to cube02 without its data)");
         assertThat(lastMessage().text()).contains("\nStill open: db was moved to cube02 without its data");
     }
 
@@ -542,7 +546,8 @@ class IncidentNotificationsTest {
         cube03.setPlugged(true);
         cluster.run(200);
 
-        assertThat(lastMessage().title()).isEqualTo("Resolved: cube03 is reachable again");
+        assertThat(lastMessage().title())
+                .isEqualTo("Resolved: cube03 is reachable again (still open: shop_worker0 is not running)");
         assertThat(lastMessage().text())
                 .contains(
                         services.stream().map(name -> name + " is not running").toList());

@@ -86,6 +86,7 @@ public final class ScriptedSwarm {
         Optional<LocalFacts.AddressChange> addressChange = Optional.empty();
         private boolean worker;
         private boolean inOwnSwarm;
+        private boolean inNoSwarm;
         private NodeState state = NodeState.READY;
         private Timestamp startedAt = now.minus(Duration.ofDays(1));
         private Timestamp offlineAt = startedAt;
@@ -102,7 +103,7 @@ public final class ScriptedSwarm {
         }
 
         private boolean isOnline() {
-            return running && connected && !inOwnSwarm;
+            return running && connected && !inOwnSwarm && !inNoSwarm;
         }
 
         private boolean reaches(Node other) {
@@ -333,6 +334,11 @@ public final class ScriptedSwarm {
         node("id-" + host).inOwnSwarm = true;
     }
 
+    /** Makes the host leave the Swarm. Its old entry remains. */
+    void leave(String host) {
+        node("id-" + host).inNoSwarm = true;
+    }
+
     /** Keeps the managers from reaching each other, as a firewall on port 2377 does. */
     void setRaftBlocked(boolean on) {
         raftBlocked = on;
@@ -476,7 +482,7 @@ public final class ScriptedSwarm {
         List<SwarmNode> all = nodes.stream().map(Node::describe).toList();
         boolean hasLeader = state == SwarmState.HAS_LEADER;
         List<Manager> managers = all.stream()
-                .filter(_ -> self.running)
+                .filter(_ -> self.running && !self.inNoSwarm)
                 .flatMap(node -> node.manager().stream())
                 .map(manager -> hasLeader
                         ? manager
@@ -487,7 +493,7 @@ public final class ScriptedSwarm {
                         state,
                         "",
                         Optional.empty(),
-                        Optional.of(self.id()).filter(_ -> self.running),
+                        Optional.of(self.id()).filter(_ -> self.running && !self.inNoSwarm),
                         Optional.of(self.address),
                         managers,
                         hasLeader ? all : List.of(),
@@ -540,6 +546,7 @@ public final class ScriptedSwarm {
         Stream<Node> reached = nodes.stream().filter(self::reaches);
         return Optional.ofNullable(
                 switch (query) {
+                    case Query.PollDocker _ when self.inNoSwarm -> poll(self, SwarmState.INACTIVE);
                     case Query.PollDocker _ when self.inOwnSwarm -> pollOwnSwarm(self);
                     case Query.ListServices _
                     when self.inOwnSwarm ->

@@ -133,6 +133,37 @@ class SilentOutagesTest {
     }
 
     @Test
+    void reportsAHostThatHasLeftTheSwarmAsOneError() {
+        cluster.swarm().leave("cube02");
+        cluster.run(300);
+
+        assertThat(cluster.urgentTitles()).containsExactly("cube02 has left the Swarm");
+        assertThat(cluster.messageCount()).as(cluster.transcript()).isOne();
+        assertThat(cube01.status().problems().getFirst().remedy())
+                .containsExactly(
+                        "sudo docker node demote id-cube02   # on cube01",
+                        "sudo docker node rm id-cube02   # on cube01",
+                        "To bring cube02 into the cluster's Swarm:",
+                        "sudo docker swarm join-token manager   # on cube01; run what it prints on cube02",
+                        "Or, to leave cube02 where it is, uninstall Holdfast there, and run:",
+                        "sudo holdfast forget cube02   # on cube01");
+    }
+
+    @Test
+    void keepsAnOpenErrorInTheTitleOfAResolution() {
+        cube02.losePower();
+        cube03.losePower();
+        cluster.run(60);
+        cube02.startAgent(true);
+        cube02.setDocker(true);
+        cluster.run(300);
+
+        assertThat(cluster.messages().getLast().title())
+                .as(cluster.transcript())
+                .isEqualTo("Resolved: cube02 is reachable again (still open: cube03 is down)");
+    }
+
+    @Test
     void doesNotMistakeTheLeaderOfAnotherSwarmForAQuorum() {
         cluster.swarm().createOwnSwarm("cube02");
         cluster.run(300);

@@ -149,6 +149,33 @@ class ClusterFindingsTest {
         return agent;
     }
 
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            # kind of tracker, its state on the MASTER, its state on the BACKUP, expected finding
+            check,  DOWN,    DOWN, health-check-fails
+            check,  UP,      DOWN, ''
+            check,  UNKNOWN, DOWN, ''
+            # A script often expresses a preference for a host, and says nothing about the service.
+            script, DOWN,    DOWN, ''
+            """)
+    void reportsACheckThatFailsOnTheMaster(String kind, String onMaster, String onBackup, String expected) {
+        ObjectNode cluster = cluster(master("a", 100), backup("b", 90));
+        List<String> states = List.of(onMaster, onBackup);
+        for (int i = 0; i < states.size(); i++) {
+            cluster.withObject("/agents/" + i + "/status/instances/0")
+                    .put("preempt", true)
+                    .putArray("trackers")
+                    .addObject()
+                    .put("name", "site")
+                    .put("kind", kind)
+                    .put("state", states.get(i))
+                    .put("weight", -50)
+                    .put("points", states.get(i).equals("DOWN") ? -50 : 0);
+        }
+
+        assertThat(codes(Reports.cluster(cluster, NOW))).isEqualTo(expected);
+    }
+
     @Test
     void doesNotMistakeTheServicePenaltyForAConfiguredWeight() {
         ObjectNode cluster = cluster(backup("a", 100), master("b", 90));

@@ -166,14 +166,16 @@ public enum FindingCode implements LabeledEnum {
 
     // Docker and the Swarm's quorum
 
-    /** A host of the cluster is not in the Swarm of the other hosts, but has created or joined a different one. */
+    /** A host of the cluster has left the Swarm of the other hosts, or has created or joined a different one. */
     DIFFERENT_SWARM(error().is(NEEDS_PERSON).delay(Delay.SHORT).evidence(Evidence.REPORTER), """
+            title if inNoSwarm: {subject} has left the Swarm
             title: {subject} is in a different Swarm
-            detail: It has created or joined a Swarm other than that of the remaining hosts, so it cannot run their tasks or serve their clients.
+            detail if inNoSwarm: Its Docker daemon is in no Swarm, so it cannot run the cluster's tasks or serve its clients.
+            detail unless inNoSwarm: It has created or joined a Swarm other than that of the remaining hosts, so it cannot run their tasks or serve their clients.
             step if oldManagers: sudo docker node demote {oldManagers| }   # on {runOn}
             step if oldNodes: sudo docker node rm {oldNodes| }   # on {runOn}
             step: To bring {subject} into the cluster's Swarm:
-            step: sudo docker swarm leave --force   # on {subject}; stops its tasks, and deletes its current Swarm with all services if it is the only manager
+            step unless inNoSwarm: sudo docker swarm leave --force   # on {subject}; stops its tasks, and deletes its current Swarm with all services if it is the only manager
             step if oldManagers: sudo docker swarm join-token manager   # on {runOn}; run what it prints on {subject}
             step unless oldManagers: sudo docker swarm join-token worker   # on {runOn}, or manager in place of worker; run what it prints on {subject}
             step: Or, to leave {subject} where it is, uninstall Holdfast there, and run:
@@ -907,12 +909,18 @@ public enum FindingCode implements LabeledEnum {
             step: sudo docker start {subject}   # on {host}; if you no longer need the container, remove it instead
             """),
 
-    /** Every container of a service VIP fails its health check, and one of them keeps the VIP as a last resort. */
+    /** A health check is failing on the host that owns a VIP, because no other host does better. */
     HEALTH_CHECK_FAILS(error(), """
             title if service: The health check of {service} is failing on every host
             title: The health check of the service at {subject} is failing on every host
             detail: VIP {subject} stays on a host with an unhealthy container, so clients may get errors.
             step: sudo docker inspect --format '{{json .State.Health}}' $(sudo docker ps -qf health=unhealthy)   # on a host that runs the service, to see why the check fails
+
+            when checks:
+            title: The health {checks|check/checks} {checks|and} {checks|is/are} failing on {owner}, which owns {vips}
+            detail if result: Last result: {result}.
+            detail: No other host has taken over, so clients may get errors.
+            step: Repair the checked service or its proxy. If they work, correct the check in Holdfast's configuration file.
             """),
 
     /** A host leaves a VIP to another host, because its own container's ports do not answer. */
