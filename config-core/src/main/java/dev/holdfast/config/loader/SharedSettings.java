@@ -105,7 +105,7 @@ public final class SharedSettings {
      * Returns a line for each remaining setting that changes how this host recovers the Swarm, or what it connects to.
      */
     public List<String> describeHealingAndChecks() {
-        return withoutPrivilegedSettings().settings.entrySet().stream()
+        return without(privilegedPaths()).settings.entrySet().stream()
                 .map(Map.Entry::getKey)
                 .filter(path -> path.startsWith("swarm.") || path.startsWith("vrrp.checks."))
                 .sorted()

@@ -92,6 +92,16 @@ class SharedSettingsTest {
     }
 
     @Test
+    void showsAPolicyOnceWhetherItIsAcceptedOrNot() throws ConfigException {
+        SharedSettings received = parseReceived("swarm.heal.policy = observe");
+
+        assertThat(received.describePrivilegedSettings()).containsExactly("swarm.heal.policy = \"observe\"");
+        assertThat(received.describeHealingAndChecks()).isEmpty();
+        assertThat(received.withoutPrivilegedSettings().describeHealingAndChecks())
+                .containsExactly("swarm.heal.initial-policy = \"observe\"");
+    }
+
+    @Test
     void showsAllHealingSettingsAndAsksOnlyAboutForcedRejoin() throws ConfigException {
         SharedSettings forced = parseReceived("swarm.heal { rejoin = force, hold = 5s }");
 
