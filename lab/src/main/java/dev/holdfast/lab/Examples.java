@@ -59,6 +59,12 @@ public final class Examples {
                 .forEach(ProcessHandle::destroyForcibly);
     }
 
+    /** Runs Compose with the file {@code compose.yml} in the host's directory. */
+    static void compose(Dockerd engine, String arguments) {
+        // To recreate a container, Compose v1 needs a field that Docker only includes in older versions of its API.
+        shell(engine, "COMPOSE_API_VERSION=1.41 docker-compose -f compose.yml " + arguments);
+    }
+
     /**
      * Builds an image from the test image's files plus one of this machine's programs and its shared libraries.
      *

@@ -242,8 +242,13 @@ class DebianPackageTest {
         debian.write(CONFIG, Router.of(Mode.V3_FAST, 999).holdfast(a));
         assertThat(debian.run("systemctl", "reload", UNIT).ok()).isFalse();
         assertThat(journal(debian, "err")).contains("priority = 999 is not accepted");
-        assertThat(debian.run("curl", "-s", "127.0.0.1:9651/metrics").out())
-                .containsPattern("code=\"configuration-rejected\".* 1");
+        Await.until(
+                "the metric to show the rejection",
+                SOON,
+                () -> debian.run("curl", "-s", "127.0.0.1:9651/metrics")
+                        .out()
+                        .lines()
+                        .anyMatch(line -> line.matches(".*code=\"configuration-rejected\".* 1\\.0")));
         Await.until(
                 "the agent to reject it too",
                 SOON,

@@ -64,7 +64,7 @@ class OperatorTest {
                 LIMIT,
                 () -> agentB.command("status", "localhost").contains("would force"));
         assertThat(agentB.command("status", "localhost"))
-                .contains("VRRP role: MASTER", "Policy: observe", "Action: Enable automatic recovery");
+                .contains("VRRP role: MASTER", "Policy: observe", "enable automatic recovery with");
         assertThat(agentB.tryCommand("heal", "now").ok())
                 .as("a request without confirmation")
                 .isFalse();

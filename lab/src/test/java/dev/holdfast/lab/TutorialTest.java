@@ -50,7 +50,7 @@ class TutorialTest {
             if (step.group("block") != null) {
                 follow(step.group("block"), computer);
             } else if (step.group("cable").equals("Unplug")) {
-                assertThat(messages).anyMatch(text -> text.contains("test"));
+                assertThat(messages).anyMatch(text -> text.contains("reach this receiver"));
                 messages.clear();
                 host(step.group("host")).host().link().unplug();
                 Await.until(

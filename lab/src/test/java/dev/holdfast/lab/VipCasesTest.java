@@ -59,11 +59,7 @@ class VipCasesTest {
 
     private static void up(Dockerd engine, String file) {
         engine.host().write("compose.yml", file);
-        compose(engine, "up -d --force-recreate dns");
-    }
-
-    private static void compose(Dockerd engine, String arguments) {
-        Examples.shell(engine, "docker-compose -f compose.yml " + arguments);
+        Examples.compose(engine, "up -d --force-recreate dns");
     }
 
     private boolean resolves() {
@@ -88,7 +84,9 @@ class VipCasesTest {
         up(a, file("check_broken_everywhere"));
         up(b, file("check_broken_everywhere"));
         awaitBothReady();
-        List.of(a, b).forEach(engine -> compose(engine, "exec -T dns busybox sh -c 'mkdir -p /tmp; touch /tmp/sick'"));
+        List.of(a, b)
+                .forEach(engine ->
+                        Examples.compose(engine, "exec -T dns busybox sh -c 'mkdir -p /tmp; touch /tmp/sick'"));
         awaitStatus("The health check of dns is failing on every host");
         Await.holdsFor("the VIP answers", PROMPTLY, this::resolves);
 
@@ -149,7 +147,7 @@ class VipCasesTest {
                         .replace("[nslookup,", "[nslookup, -type=a,"));
         lab.awaitSoleOwner(b.host(), ADDRESS, SOON);
         assertThat(resolves()).isTrue();
-        compose(b, "run -T --rm app");
+        Examples.compose(b, "run -T --rm app");
     }
 
     @Test
@@ -245,8 +243,8 @@ class VipCasesTest {
         Path unpacked = Examples.file("lab/target/tools/" + program).normalize();
         Stream.of(Path.of("/usr"), Path.of("/lib"), Path.of("/lib64"), unpacked)
                 .filter(Files::exists)
-                .forEach(directory ->
-                        options.add("--mount=type=bind,readonly,source=" + directory + ",target=" + directory));
+                .forEach(directory -> options.add(
+                        "--mount=type=bind,readonly,source=" + Dockerd.pathOf(directory) + ",target=" + directory));
         Swarm.createService(
                 a, program, options, "sh", "-c", """
                 echo "$1" >/config.yaml

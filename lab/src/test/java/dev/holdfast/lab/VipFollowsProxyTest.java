@@ -111,7 +111,7 @@ class VipFollowsProxyTest {
                     restart: always
                     ports: ["80:80"]
                 """.formatted(Dockerd.IMAGE));
-        compose(edge, "up -d");
+        Examples.compose(edge, "up -d");
         awaitPort(edge.host().address(), 80, SOON);
         awaitPort(VIP, 80, WATCH);
 
@@ -119,12 +119,12 @@ class VipFollowsProxyTest {
         awaitPort(edge.host().address(), 80, SOON);
         awaitPort(VIP, 80, WATCH);
 
-        compose(edge, "up -d --force-recreate");
-        compose(edge, "stop");
+        Examples.compose(edge, "up -d --force-recreate");
+        Examples.compose(edge, "stop");
         Await.holdsFor(
                 "the VIP stays, without an error", WATCH, () -> edge.host().holds(VIP) && !isProxyReported());
         assertThat(agent.log()).doesNotContain("proxy-stopped");
-        compose(edge, "down");
+        Examples.compose(edge, "down");
 
         // Dokploy runs its proxy like this.
         manager.docker("network", "create", "--driver=overlay", "--attachable", "proxy");
@@ -157,10 +157,6 @@ class VipFollowsProxyTest {
         command.addAll(List.of(Dockerd.IMAGE, "/bin/busybox", "sh", "-c", script));
         engine.docker(command.toArray(String[]::new));
         awaitPort(VIP, 80, WATCH);
-    }
-
-    private static void compose(Dockerd engine, String arguments) {
-        Examples.shell(engine, "docker-compose -f compose.yml " + arguments);
     }
 
     private static void reboot(Dockerd engine, AgentProcess agent, Lab lab) {

@@ -264,7 +264,11 @@ class RealDockerTest {
                         .containsPattern("state=RUNNING[^]]*onOverlay=true"));
 
         assertThat(services.listServices().describe())
-                .contains("mode=Job", "protocol=udp, port=53, ingress=true", "localData=true", "sharedData=true");
+                .contains(
+                        "mode=Job",
+                        "protocol=udp, port=53, target=53, ingress=true",
+                        "localData=true",
+                        "sharedData=true");
         ApiReply<Workload> workload = services.listServices()
                 .flatMap(listed -> services.listTasks().map(tasks -> new Workload(listed, tasks, true)));
         assertThat(workload.map(current -> Placements.of(current, snapshot.nodes()))

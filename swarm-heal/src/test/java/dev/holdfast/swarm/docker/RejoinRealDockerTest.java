@@ -467,6 +467,10 @@ class RejoinRealDockerTest {
                 awaitRejoin(cluster, agents, formerNodeId);
                 // The agent has reattached the standalone container, so its network alias resolves again.
                 await().atMost(Duration.ofMinutes(1))
+                        .untilAsserted(() -> assertThat(two.results(Action.ATTACH))
+                                .as(() -> two.loop().world().history().executed(Action.ATTACH) + " " + two.plans())
+                                .contains(Result.SUCCESS));
+                await().atMost(Duration.ofMinutes(1))
                         .ignoreExceptions()
                         .untilAsserted(() -> assertThat(cluster.daemon(2)
                                         .docker("exec", "proxy", "/busybox", "nslookup", "-type=a", "front"))
