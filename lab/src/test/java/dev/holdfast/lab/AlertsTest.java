@@ -165,8 +165,8 @@ class AlertsTest {
         assertThat(a.tryCommand("status", "--check", "localhost").exit()).isZero();
         assertThat(a.command("status")).contains("[configuration-rejected, reported by b]");
         ntfy.await("problem", 1);
-        assertThat(a.metric("holdfast_problem", "code", "configuration-rejected"))
-                .isOne();
+        // Only the affected host exports its problem.
+        Await.untilEqual("the metric", SOON, () -> b.metric("holdfast_problem", "code", "configuration-rejected"), 1.0);
 
         // This host does not trust the server.
         b.reload(good + ntfy.keys());

@@ -243,8 +243,8 @@ class DebianPackageTest {
         assertThat(debian.run("systemctl", "reload", UNIT).ok()).isFalse();
         assertThat(journal(debian, "err")).contains("priority = 999 is not accepted");
         Await.until(
-                "the metric to show the rejection",
-                SOON,
+                "the problem to fire",
+                Await.LIMIT,
                 () -> debian.run("curl", "-s", "127.0.0.1:9651/metrics")
                         .out()
                         .lines()

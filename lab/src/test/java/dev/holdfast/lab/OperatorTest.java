@@ -40,7 +40,7 @@ class OperatorTest {
         Dockerd engineB = engines.getLast();
         Swarm.createSecret(engineB, "password", "1234");
         AgentProcess agentA = agent(engines.getFirst(), 200, "");
-        AgentProcess agentB = agent(engineB, 100, "");
+        AgentProcess agentB = agent(engineB, 100, "\nholdfast.swarm." + engineB.restartSetting());
         lab.awaitSoleOwner(a, Router.VIP, LIMIT);
         agentA.awaitSwarmState("HAS_LEADER", LIMIT);
         agentB.awaitSwarmState("HAS_LEADER", LIMIT);

@@ -136,7 +136,8 @@ class WhatIfOnHostsTest {
 
     private static boolean runs(String service, List<Dockerd> engines) {
         return engines.stream()
-                .anyMatch(engine -> !engine.docker("ps", "--quiet", "--filter", "name=" + service)
-                        .isBlank());
+                // A recovery restarts Docker, which then lists nothing.
+                .flatMap(engine -> engine.get("/containers/json").valueStream())
+                .anyMatch(container -> container.at("/Names/0").asText().startsWith("/" + service + "."));
     }
 }
