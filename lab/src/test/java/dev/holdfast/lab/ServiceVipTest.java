@@ -160,7 +160,7 @@ class ServiceVipTest {
             Await.until(
                     "the VIP on the page",
                     LIMIT,
-                    () -> Stream.of(ADDRESS, Examples.NGINX, "m1, m2 and w1")
+                    () -> Stream.of(ADDRESS, Examples.NGINX, "m1, m2, w1")
                             .allMatch(browser.text("#addresses")::contains));
         }
 
