@@ -18,6 +18,8 @@ import java.util.stream.Stream;
 import org.assertj.core.api.InstanceOfAssertFactories;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /**
  * Counts the notifications that a real HTTP receiver gets for typical incidents, with the configuration that init and
@@ -25,6 +27,7 @@ import org.junit.jupiter.api.Test;
  */
 @EndToEnd
 @Tag("soak")
+@Execution(ExecutionMode.CONCURRENT)
 class IncidentsTest {
     private static final Duration LIMIT = Duration.ofMinutes(5);
     private static final Duration OUTAGE = Duration.ofSeconds(70);
