@@ -42,6 +42,9 @@ public final class DataFindings {
     /** Maximum number of detailed findings per code. Further subjects are listed in one summary finding. */
     private static final int MAX_DETAILED_FINDINGS = 20;
 
+    private static final String BLOCKS_RECOVERY = "blocksRecovery";
+    private static final String UNPROTECTED = "unprotected";
+
     private DataFindings() {}
 
     /** Returns the findings for a single snapshot of Docker, for callers that run without an agent. */
@@ -132,8 +135,12 @@ public final class DataFindings {
                 .map(TaskMap.Service::spec)
                 .filter(SwarmService::isPinned)
                 .map(spec -> noPermanentPinFinding(spec.name(), /* recoveryCannotProtect= */ false, world));
+        // Only the first findings keep their details, so begin with the services that a recovery cannot protect.
+        Comparator<Finding> unprotectedFirst =
+                Comparator.comparing(finding -> !finding.values().containsKey(BLOCKS_RECOVERY)
+                        && !finding.values().containsKey(UNPROTECTED));
         return Stream.concat(atRisk, temporarilyPinned)
-                .sorted(Comparator.comparing(Finding::subject))
+                .sorted(unprotectedFirst.thenComparing(Finding::subject))
                 .toList();
     }
 
@@ -146,8 +153,8 @@ public final class DataFindings {
                         service.name().equals(name) && (PinCandidate.isEntryPoint(service) || service.oneShot()));
         return Finding.of(FindingCode.SERVICE_NOT_PINNED, name)
                 .with("mustBeNamed", mustBeNamed)
-                .with("blocksRecovery", recoveryCannotProtect && isAutomatic)
-                .with("unprotected", recoveryCannotProtect && !isAutomatic);
+                .with(BLOCKS_RECOVERY, recoveryCannotProtect && isAutomatic)
+                .with(UNPROTECTED, recoveryCannotProtect && !isAutomatic);
     }
 
     private static Optional<Finding> checkStackFiles(TaskMap taskMap) {

@@ -62,6 +62,9 @@ final class DataFixture {
     final List<SwarmNode> nodes =
             new ArrayList<>(List.of(NodeBuilder.leader(1), NodeBuilder.manager(2), NodeBuilder.manager(3)));
 
+    /** The names of further stateful services, each with one replica on host2. */
+    final List<String> otherServices = new ArrayList<>();
+
     // The remaining fields describe db.
     final Map<String, String> labels = new HashMap<>();
     final List<String> constraints = new ArrayList<>();
@@ -156,11 +159,16 @@ final class DataFixture {
         List<SwarmTask> allTasks = new ArrayList<>(tasks);
         allTasks.add(new TaskBuilder("w1", "web").nodeId("m1").slot(1).build());
         allTasks.add(new TaskBuilder("w2", "web").nodeId("m2").slot(2).build());
+        List<SwarmService> services = new ArrayList<>(List.of(dbService(), web));
+        for (String name : otherServices) {
+            services.add(new ServiceBuilder(name).replicas(1).withLocalData().build());
+            allTasks.add(new TaskBuilder(name + ".1", name).nodeId("m2").slot(1).build());
+        }
         List<TaskContainer> localContainers = allTasks.stream()
                 .filter(task -> task.isRunning() && task.isOn("m1"))
                 .map(this::containerOf)
                 .toList();
-        var workload = new Workload(List.of(dbService(), web), allTasks, /* includesEndedTasks= */ true);
+        var workload = new Workload(services, allTasks, /* includesEndedTasks= */ true);
         builder.withLeader(nodes.toArray(SwarmNode[]::new))
                 .stub(new Query.ListServices(), new ApiReply.Ok<>(workload))
                 .stub(new Query.ListGossipPeers(), new ApiReply.Ok<>(Set.of()))

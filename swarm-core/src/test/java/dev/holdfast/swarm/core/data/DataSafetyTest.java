@@ -27,6 +27,7 @@ import dev.holdfast.swarm.core.world.World;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -190,6 +191,15 @@ class DataSafetyTest {
         swarm.onePerNode = true;
         swarm.runsOn("m1", "m3").poll().loseLeader();
         assertThat(forceRefusal()).contains("replicas with their own data");
+    }
+
+    @Test
+    void warnsOfBlockedRecoveryHoweverManyServicesAreUnpinned() {
+        IntStream.range(0, 30).forEach(number -> swarm.otherServices.add("app" + number));
+        swarm.replicas = 2;
+        swarm.runsOn("m1", "m3").poll();
+        assertThat(swarm.findingText(FindingCode.SERVICE_NOT_PINNED))
+                .contains("A recovery could not protect db, so Holdfast may not recover a lost quorum automatically.");
     }
 
     @Test
