@@ -2,6 +2,7 @@ package dev.holdfast.swarm.core.force;
 
 import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.world.KnownPeers;
+import dev.holdfast.swarm.core.world.LeaderWait;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.List;
@@ -12,8 +13,8 @@ import java.util.List;
  * Under the policies {@code observe} and {@code manual}, becoming MASTER would not let this host recover the Swarm.
  */
 public final class MastershipAdvice {
-    /** How long a newly started agent waits for the first report of another agent. */
-    private static final Duration FIRST_REPORT_TIMEOUT = Duration.ofMinutes(1);
+    /** How long a host without a leader waits for the MASTER's report before it preempts that MASTER. */
+    private static final Duration REPORT_TIMEOUT = Duration.ofMinutes(1);
 
     private MastershipAdvice() {}
 
@@ -44,13 +45,16 @@ public final class MastershipAdvice {
         if (world.responsibilities().isMaster()) {
             return false;
         }
-        // On a busy host, Docker can respond before the channel to the other agents is open.
-        boolean awaitsFirstReport = !world.peers().channelDisabled()
-                && world.peers().all().isEmpty()
-                && world.transientState().startedAt().isYoungerThan(FIRST_REPORT_TIMEOUT, world.now());
-        boolean isIsolated = world.transientState().leaderWait().cutOffSince().isPresent();
-        boolean masterHasLeader = world.clusterReports(KnownPeers.PRESENCE_TIMEOUT).stream()
-                .anyMatch(report -> report.master() && report.seesLeader());
-        return awaitsFirstReport || isIsolated || masterHasLeader;
+        LeaderWait leaderWait = world.transientState().leaderWait();
+        List<Heartbeat> masters = world.clusterReports(KnownPeers.PRESENCE_TIMEOUT).stream()
+                .filter(Heartbeat::master)
+                .toList();
+        // After the agent has started or the host has been reconnected, Docker and the witnesses can respond before the
+        // channel to the MASTER is open. Both events restart the wait for a leader.
+        boolean awaitsReport = masters.isEmpty()
+                && !world.peers().channelDisabled()
+                && leaderWait.since().isYoungerThan(REPORT_TIMEOUT, world.now());
+        boolean isIsolated = leaderWait.cutOffSince().isPresent();
+        return awaitsReport || isIsolated || masters.stream().anyMatch(Heartbeat::seesLeader);
     }
 }

@@ -75,6 +75,24 @@ class MastershipAdviceTest {
         assertThat(MastershipAdvice.shouldNotPreempt(cluster.host2.world())).isTrue();
     }
 
+    /** When a cable is plugged in again, the witness can respond before the channel to the MASTER has reopened. */
+    @ClusterTest(managers = 3)
+    void doesNotPreemptAfterIsolationUntilMasterHasReported(FakeCluster cluster) {
+        cluster.host1.agentRunning = false;
+        cluster.host2.state = NO_LEADER;
+        cluster.host2.setGatewayOutcome(Witness.Outcome.SILENT);
+        cluster.host(3).agentRunning = false;
+        cluster.runSeconds(120);
+
+        cluster.host2.setGatewayOutcome(Witness.Outcome.ANSWERED);
+        cluster.letAgentsObserve();
+        assertThat(MastershipAdvice.shouldNotPreempt(cluster.host2.world())).isTrue();
+
+        // The MASTER may run no agent, as during a migration from keepalived, so the wait is limited.
+        cluster.runSeconds(61);
+        assertThat(MastershipAdvice.shouldNotPreempt(cluster.host2.world())).isFalse();
+    }
+
     @Test
     void leavesRecoveryToOthersIfHostWasNeverInSwarm() {
         FakeCluster cluster = new FakeCluster(/* managers= */ 2, /* workers= */ 1);
