@@ -126,9 +126,10 @@ public final class Dockerd extends Engine implements AutoCloseable {
      * later, as {@code docker exec} does, starts at the root of that namespace.
      */
     private String pivotRootScript(Path root) {
-        // Docker needs the host's directory, and also its own if it is not the distribution's.
-        String directories =
-                host.directory() + PROGRAM.map(path -> " " + path.getParent()).orElse("");
+        // Docker needs the lab's directory for shared storage, the host's directory, and also its own if it is not the
+        // distribution's.
+        String directories = host.directory().getParent() + " " + host.directory()
+                + PROGRAM.map(path -> " " + path.getParent()).orElse("");
         return """
                 mount --bind %1$s %1$s && for kernel in proc sys dev; do mount --rbind /$kernel %1$s/$kernel; done &&
                 mount -t tmpfs tmpfs %1$s/run && mount -t tmpfs tmpfs %1$s/tmp &&

@@ -137,7 +137,7 @@ class DataTest {
                                     "--mount",
                                     "src=db,dst=/db",
                                     "--mount",
-                                    "type=bind,src=" + data + ",dst=/data"),
+                                    "type=bind,src=" + Dockerd.pathOf(data) + ",dst=/data"),
                             "sh",
                             "-c",
                             "/bin/busybox hostname >>/data/starts; exec /bin/busybox sleep 100000");
@@ -267,7 +267,7 @@ class DataTest {
                         "--mount",
                         "src=" + name + ",dst=/db",
                         "--mount",
-                        "type=bind,src=" + data + ",dst=/data"),
+                        "type=bind,src=" + Dockerd.pathOf(data) + ",dst=/data"),
                 "sh",
                 "-c",
                 "while :; do /bin/busybox hostname >>/data/" + name + "; /bin/busybox sleep 1; done");
@@ -330,8 +330,11 @@ class DataTest {
         agent.restart();
     }
 
+    /** Returns false while Docker is restarting, which is part of a recovery. */
     private static boolean runs(Dockerd engine, String service) {
-        return !engine.docker("ps", "-q", "-f", "name=" + service).isBlank();
+        return engine.get("/containers/json")
+                .valueStream()
+                .anyMatch(container -> container.at("/Names/0").asText().startsWith("/" + service));
     }
 
     private static String spec(Dockerd manager, String service) {

@@ -143,7 +143,14 @@ class LoadBalancerAfterForceTest {
                     Dockerd survivor = trial.manager(1);
                     trial.configure(survivor, "heal.restart-docker = [\"/bin/false\"]");
                     loseTheOtherManager(trial);
-                    trial.agent(survivor).process().awaitLine("hanging since a forced recovery", SwarmTrial.REJOIN);
+                    trial.agent(survivor).process().awaitLine("[recovery-incomplete]", SwarmTrial.REJOIN);
+                    Await.until(
+                            "the status to report the overlay network",
+                            SwarmTrial.REJOIN,
+                            () -> trial.agent(survivor)
+                                    .tryCommand("status")
+                                    .out()
+                                    .contains("hanging since a forced recovery"));
                     assertThat(trial.agent(survivor).log())
                             .contains("error occurred while Holdfast was restarting Docker");
                     trial.assertForces(1);

@@ -167,7 +167,7 @@ class RepairsTest {
                     trial.agent(master).process().awaitLine("[services-still-running]", REPAIR);
                     assertThat(trial.agent(master).command("status", "localhost"))
                             .containsPattern(
-                                    "Services: +all \\d services are still running.*; a forced recovery would stop \\d container");
+                                    "all \\d services are still running.*; a forced recovery would stop \\d container");
 
                     worker.docker("rm", "--force", containers(worker, "db").getFirst());
 

@@ -77,7 +77,8 @@ class SwarmMatrixSoakTest {
     }
 
     /**
-     * m2 returns while m1, through which it had joined, stays away. A broken node leaves without stopping its tasks.
+     * m2 returns while m1, through which it had joined, stays away. Docker then fails to start m2's manager, and
+     * Holdfast has to make the node leave and rejoin unless a later attempt succeeds.
      */
     @Test
     void rejoinsManagerStuckOnDeadPeer(Lab lab) throws Exception {
@@ -85,10 +86,8 @@ class SwarmMatrixSoakTest {
             Dockerd second = trial.manager(2);
             QuorumLoss.loseAndRecover(trial, List.of(trial.manager(1), second));
             Instant returned = second.host().link().restore();
-            trial.agent(second)
-                    .process()
-                    .awaitLine("has finished taking this node out of the Swarm", SwarmTrial.REJOIN);
-            SwarmCluster.awaitLeader(trial.managersExcept(List.of(trial.manager(1))), SwarmTrial.RAFT);
+            Await.untilEqual(
+                    "the managers that m2 sees", SwarmTrial.REJOIN, () -> SwarmCluster.reachableManagers(second), 2);
             trial.took("manager again", returned);
             trial.assertRecovered(trial.manager(1).host().link().restore());
             trial.assertForces(1);
