@@ -120,6 +120,9 @@ final class Checker {
             lastFaulty = seen.isEmpty() ? lastFaulty : Instant.now();
         } while (lastFaulty.isBefore(lastStep.plus(RECOVERY_LIMIT))
                 && !(hasPassed(STABLE, lastFaulty) && mayReadBack()));
+        if (!seen.isEmpty() && !mayReadBack()) {
+            Await.holdsFor("time to pass", READ_BACK_DELAY, () -> true);
+        }
         List<Violation> faults = new ArrayList<>(seen);
         episode.failures().forEach(failure -> faults.add(new Other(failure)));
         if ((awaitResolutions || !findUnlockedOverlaps().isEmpty())

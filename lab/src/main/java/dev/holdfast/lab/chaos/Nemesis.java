@@ -118,11 +118,12 @@ final class Nemesis {
                 .map(cluster::engine)
                 .filter(manager -> !Swarm.nodes(manager).isEmpty())
                 .findFirst();
-        // A deploy that was never sent must not explain an overlap.
-        if (available.isPresent()) {
-            cluster.disturbances.add(new ChaosCluster.Disturbance(Instant.now(), new Step(Verb.DEPLOY)));
-        }
+        Instant begun = Instant.now();
         boolean accepted = available.map(cluster::deployNewRelease).orElse(false);
+        // A deploy that Docker rejected must not explain an overlap.
+        if (accepted) {
+            cluster.disturbances.add(new ChaosCluster.Disturbance(begun, new Step(Verb.DEPLOY)));
+        }
         cluster.note(accepted ? "deployed" : "Docker did not accept the deploy");
     }
 
