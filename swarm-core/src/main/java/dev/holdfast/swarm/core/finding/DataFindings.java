@@ -42,9 +42,6 @@ public final class DataFindings {
     /** Maximum number of detailed findings per code. Further subjects are listed in one summary finding. */
     private static final int MAX_DETAILED_FINDINGS = 20;
 
-    private static final String BLOCKS_RECOVERY = "blocksRecovery";
-    private static final String UNPROTECTED = "unprotected";
-
     private DataFindings() {}
 
     /** Returns the findings for a single snapshot of Docker, for callers that run without an agent. */
@@ -121,26 +118,26 @@ public final class DataFindings {
     private static List<Finding> checkUnpinnedServices(World world, TaskMap taskMap) {
         // mayMove() is false for a service whose task Swarm never replaces. If that service is a job, however, its next
         // run is a new task, which may start on a host without the data.
-        Stream<Finding> atRisk = DataRisk.findAll(taskMap).stream()
+        List<DataRisk> atRisk = DataRisk.findAll(taskMap).stream()
                 .filter(risk -> risk.mayMove(taskMap)
                         || (PlacementFindings.isJob(risk.spec(), world) && risk.mayStartWithoutData(taskMap)))
-                .map(risk -> {
-                    // No pin is possible if, for example, the replicas have their own data on several hosts.
-                    boolean recoveryCannotProtect = risk.pin().isEmpty() && risk.mayMove(taskMap);
-                    return noPermanentPinFinding(risk.spec().name(), recoveryCannotProtect, world);
-                });
+                .toList();
+        // No pin is possible if, for example, the replicas have their own data on several hosts.
+        Set<String> unprotected = atRisk.stream()
+                .filter(risk -> risk.pin().isEmpty() && risk.mayMove(taskMap))
+                .map(risk -> risk.spec().name())
+                .collect(Collectors.toSet());
         // isPinned() means a temporary pin, and findAll() skips such services. That pin is removed after the recovery,
         // so it does not resolve the warning.
-        Stream<Finding> temporarilyPinned = taskMap.services().stream()
+        Stream<String> temporarilyPinned = taskMap.services().stream()
                 .map(TaskMap.Service::spec)
                 .filter(SwarmService::isPinned)
-                .map(spec -> noPermanentPinFinding(spec.name(), /* recoveryCannotProtect= */ false, world));
+                .map(SwarmService::name);
         // Only the first findings keep their details, so begin with the services that a recovery cannot protect.
-        Comparator<Finding> unprotectedFirst =
-                Comparator.comparing(finding -> !finding.values().containsKey(BLOCKS_RECOVERY)
-                        && !finding.values().containsKey(UNPROTECTED));
-        return Stream.concat(atRisk, temporarilyPinned)
-                .sorted(unprotectedFirst.thenComparing(Finding::subject))
+        Comparator<String> unprotectedFirst = Comparator.comparing(name -> !unprotected.contains(name));
+        return Stream.concat(atRisk.stream().map(risk -> risk.spec().name()), temporarilyPinned)
+                .sorted(unprotectedFirst.thenComparing(Comparator.naturalOrder()))
+                .map(name -> noPermanentPinFinding(name, unprotected.contains(name), world))
                 .toList();
     }
 
@@ -153,8 +150,8 @@ public final class DataFindings {
                         service.name().equals(name) && (PinCandidate.isEntryPoint(service) || service.oneShot()));
         return Finding.of(FindingCode.SERVICE_NOT_PINNED, name)
                 .with("mustBeNamed", mustBeNamed)
-                .with(BLOCKS_RECOVERY, recoveryCannotProtect && isAutomatic)
-                .with(UNPROTECTED, recoveryCannotProtect && !isAutomatic);
+                .with("blocksRecovery", recoveryCannotProtect && isAutomatic)
+                .with("unprotected", recoveryCannotProtect && !isAutomatic);
     }
 
     private static Optional<Finding> checkStackFiles(TaskMap taskMap) {
