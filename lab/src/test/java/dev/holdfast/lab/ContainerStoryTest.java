@@ -143,6 +143,11 @@ class ContainerStoryTest {
         Instant off = Instant.now();
         awaitMessage(REPAIRED);
         hosts.powerOn().accept(lost);
+        // The hosts count as lost until their agents have started, which takes much longer on a busy machine.
+        Await.until(
+                "both hosts to be reachable",
+                LONG,
+                () -> !hosts.holdfast().apply(survivor, "status").contains("unreachable"));
         Instant on = Instant.now();
         awaitMessage(BOTH_BACK);
         awaitHealthy(cluster);

@@ -51,12 +51,14 @@ class LabTest {
         Instant beforeCut = Instant.now();
         Instant cut = a.link().cut();
         Instant taken = watch.awaitTakenBy(b, beforeCut, SOON);
-        Await.until("answers from b", SOON, () -> probe.currentResponder().equals(Optional.of("b")));
         // On a busy machine, a stall of the probe itself can be the longest gap.
-        Probe.Gap gap = probe.gapsSince(beforeCut).stream()
-                .filter(each -> each.after().equals(Optional.of("b")))
-                .findFirst()
-                .orElseThrow();
+        Probe.Gap gap = Await.value(
+                "answers from b",
+                SOON,
+                () -> probe.gapsSince(beforeCut).stream()
+                        .filter(each -> each.after().equals(Optional.of("b")))
+                        .findFirst()
+                        .orElse(null));
         Instant answered = Instant.now();
         assertThat(client.neighbor(VIP)).contains(b.mac());
         assertThat(lab.ownersOf(VIP)).containsExactly(a, b);
