@@ -97,6 +97,7 @@ check_chaos() {
   [ "$(wc -l <"$results")" -eq "$1" ] || die "the chaos test ended before its last episode; see ${log#"$root"/}"
   figures=$(awk -F '\t' '{ count[$2]++ } $3 ~ /^[0-9]/ { docker = $3 } END {
     printf "%d passed, %d ended in a known Docker fault, %d failed, on Docker %s", count["passed"], count["known-docker-fault"], count["failed"], docker }' "$results")
+  ! cut -f 2 "$results" | grep -x failed >/dev/null || status=1
   setups=$(grep -c '^Could not create a cluster' "$log" || true)
   [ "$setups" -eq 0 ] || figures+=", after $setups failed attempts to create a cluster"
   soak_note $status "$figures, from seed $2" "$log" "./dev soak chaos --episodes $1 --seed $2 ${*:3}"
