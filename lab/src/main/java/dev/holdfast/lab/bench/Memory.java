@@ -2,7 +2,9 @@ package dev.holdfast.lab.bench;
 
 import dev.holdfast.lab.AgentCluster;
 import dev.holdfast.lab.AgentProcess;
+import dev.holdfast.lab.Dockerd;
 import dev.holdfast.lab.Lab;
+import dev.holdfast.lab.Swarm;
 import dev.holdfast.lab.SwarmCluster;
 import java.time.Duration;
 import java.time.Instant;
@@ -12,24 +14,28 @@ import java.util.Map;
 /**
  * Measures resident memory with one VRRP instance. Holdfast runs on one of three Swarm managers, and its metrics and
  * status are queried regularly.
+ *
+ * @param services the number of services in the Swarm; the goal is only defined for one
  */
-record Memory() implements Benchmark {
+record Memory(int services) implements Benchmark {
     private static final double LIMIT_MEGABYTES = 140;
     private static final Duration SCRAPE_INTERVAL = Duration.ofSeconds(15);
 
     @Override
     public String key() {
-        return "memory";
+        return "memory-" + services;
     }
 
     @Override
     public String title() {
-        return "resident memory, one instance, 1 s advertisements, Holdfast with a Swarm and peers";
+        return "resident memory, one instance, 1 s advertisements, Holdfast with peers and a %d-service Swarm"
+                .formatted(services);
     }
 
     @Override
     public List<Metric> metrics() {
-        return List.of(new Metric("rss", "RSS, all processes", "MB", new Goal.Under(LIMIT_MEGABYTES)));
+        Goal goal = services == 1 ? new Goal.Under(LIMIT_MEGABYTES) : new Goal.Informational();
+        return List.of(new Metric("rss", "RSS, all processes", "MB", goal));
     }
 
     @Override
@@ -58,11 +64,15 @@ record Memory() implements Benchmark {
                 Reading.of(Usage.of(pid).residentBytes() / 1e6).withNote(age.toSeconds() + " s after the start"));
     }
 
-    private static AgentProcess firstOfThreeManagers(Lab lab) {
+    private AgentProcess firstOfThreeManagers(Lab lab) {
+        List<Dockerd> managers = SwarmCluster.start(lab, 3, 0).managers();
+        // The new Swarm already has one service.
+        for (int i = 2; i <= services; i++) {
+            Swarm.createWebService(managers.getFirst(), "app" + i, List.of("--replicas", "2", "--network", "backend"));
+        }
         AgentCluster cluster = new AgentCluster();
-        List<AgentProcess> agents = SwarmCluster.start(lab, 3, 0).managers().stream()
-                .map(engine -> cluster.add(engine, ""))
-                .toList();
+        List<AgentProcess> agents =
+                managers.stream().map(engine -> cluster.add(engine, "")).toList();
         agents.getFirst().awaitSwarmState("HAS_LEADER", Duration.ofMinutes(1));
         return agents.getFirst();
     }

@@ -35,7 +35,8 @@ enum Suite {
                         new AfterKill(),
                         new StartUp(),
                         new SmallHost(),
-                        new Memory());
+                        new Memory(1),
+                        new Memory(16));
             case HEAL ->
                 List.of(
                         new Idle(3),

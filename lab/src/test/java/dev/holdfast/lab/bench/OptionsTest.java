@@ -21,12 +21,13 @@ class OptionsTest {
 
     @Test
     void parsesAllOptions() {
-        Options options = Options.parse(List.of("vrrp", "--json", "out.json", "--only", "memory,handover", "--quick"));
+        Options options =
+                Options.parse(List.of("vrrp", "--json", "out.json", "--only", "memory-1,handover", "--quick"));
         assertThat(options)
-                .isEqualTo(
-                        new Options(Suite.VRRP, true, Optional.of(Path.of("out.json")), List.of("memory", "handover")));
+                .isEqualTo(new Options(
+                        Suite.VRRP, true, Optional.of(Path.of("out.json")), List.of("memory-1", "handover")));
         assertThat(Suite.VRRP.benchmarks().stream().filter(options::wants).map(Benchmark::key))
-                .containsExactly("handover", "memory");
+                .containsExactly("handover", "memory-1");
     }
 
     @ParameterizedTest
@@ -36,8 +37,8 @@ class OptionsTest {
                 "swarm | the first argument must be vrrp, address or heal",
                 "vrrp --fast | unknown option: --fast",
                 "vrrp --json | --json requires a value",
-                "heal --only memory | bench heal has no benchmark 'memory'",
-                "vrrp --only memory,speed | bench vrrp has no benchmark 'speed'"
+                "heal --only memory-1 | bench heal has no benchmark 'memory-1'",
+                "vrrp --only memory-1,speed | bench vrrp has no benchmark 'speed'"
             })
     void explainsInvalidOptions(String line, String message) {
         assertThatIllegalArgumentException()
