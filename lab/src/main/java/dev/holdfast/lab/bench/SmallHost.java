@@ -74,8 +74,9 @@ record SmallHost() implements Benchmark {
                     "s",
                     share == CpuShare.HALF ? new Goal.MarginOverKeepalived(1) : none));
         }
+        // The agents are killed before the boot, so one notification about the unclean shutdown is expected.
         metrics.add(new Metric(
-                "boot-messages", "a quarter core, all boot together: notifications", "", new Goal.AtMost(0)));
+                "boot-messages", "a quarter core, all boot together: notifications", "", new Goal.AtMost(1)));
         metrics.add(
                 new Metric("boot-moves", "a quarter core, all boot together: extra failovers", "", new Goal.AtMost(0)));
         return metrics;
