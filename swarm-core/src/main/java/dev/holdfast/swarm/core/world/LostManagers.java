@@ -269,8 +269,8 @@ public record LostManagers(
 
     /**
      * Detects a forced recovery without a peer's report: this node was evicted from Raft, and now a lost manager is the
-     * leader or the epoch has increased. Of several lost managers, the leader is assumed to be the one that forced the
-     * new cluster.
+     * leader, or the epoch has increased by more than the other hosts account for. Of several lost managers, the leader
+     * is assumed to be the one that forced the new cluster.
      */
     private Optional<DetectedForce> inferForce(SwarmSnapshot snapshot, World world) {
         if (!evicted) {
@@ -280,12 +280,23 @@ public record LostManagers(
                 .filter(manager -> isLeader(manager.id(), snapshot))
                 .findFirst();
         long currentEpoch = highestEpoch(world);
-        Optional<LostManager> lostInEarlierEpoch =
-                lost.stream().filter(manager -> manager.epoch() < currentEpoch).findFirst();
+        Optional<LostManager> lostInEarlierEpoch = lost.stream()
+                .filter(manager -> manager.epoch() + countForcesByOthers(manager, world) < currentEpoch)
+                .findFirst();
         Optional<LostManager> forcer = lostLeader.isPresent() ? lostLeader : lostInEarlierEpoch;
         // The time of the forced recovery is unknown. Instant.MAX leaves it to evictedWithLeader to decide whether this
         // node's quorum was still working at that time.
         return forcer.map(manager -> new DetectedForce(manager, Instant.MAX));
+    }
+
+    /** Returns how many other peers report that they have forced a new cluster since the manager was lost. */
+    private static long countForcesByOthers(LostManager manager, World world) {
+        Duration sinceLoss = Duration.between(manager.since(), world.now().wall());
+        return world.clusterReports(KnownPeers.PRESENCE_TIMEOUT).stream()
+                .filter(report -> !report.isFromNode(manager.id()))
+                .flatMap(report -> report.healing().forces().secondsSinceForce().stream())
+                .filter(secondsAgo -> secondsAgo < sinceLoss.toSeconds())
+                .count();
     }
 
     private static boolean hasSameLeader(Heartbeat report, SwarmSnapshot snapshot) {

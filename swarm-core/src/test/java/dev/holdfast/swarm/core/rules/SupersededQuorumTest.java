@@ -211,6 +211,30 @@ class SupersededQuorumTest {
         assertWarningEverywhere(NO_WARNING);
     }
 
+    /**
+     * Just after m3 has returned, it loses power together with m1. The survivor m2 forces a new cluster, which evicts m1
+     * when it boots. Only an increase of the epoch that m2 does not account for points to m3.
+     */
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            # epoch, seconds since m2 forced a new cluster, warning
+            1,   50, false
+            2,   50, true
+            1, 9000, true
+            """)
+    void blamesLostManagerOnlyForForceThatNoOtherHostReports(long epoch, int secondsSinceForce, boolean warns) {
+        builder.runSeconds(WORKING_SECONDS);
+        builder.withLeader(leader(1), manager(2), manager(3));
+        workThenPowerOff(/* workingSeconds= */ 10, /* offSeconds= */ 80);
+        builder.restartAgent().withDocker(SwarmState.WORKER).runSeconds(20);
+        builder.receiveReports(report(2, epoch)
+                        .leader("m2")
+                        .forcedSecondsAgo(secondsSinceForce)
+                        .build())
+                .withLeader(manager(1), leader(2), manager(3));
+        assertThat(findingsText(builder)).isEqualTo(warns ? OUTDATED_STATE : NO_WARNING);
+    }
+
     @Test
     void detectsForceWithoutHeartbeat() {
         builder.runSeconds(WORKING_SECONDS);
