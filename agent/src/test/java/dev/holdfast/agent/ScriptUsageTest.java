@@ -100,7 +100,7 @@ class ScriptUsageTest {
                 "./dev test",
                 "./dev unit vrrp-core",
                 "./dev image example/holdfast:1",
-                "./dev bench vrrp --quick --only handover,memory --json out.json",
+                "./dev bench vrrp --quick --only handover,memory-1 --json out.json",
                 "./dev soak chaos --engine trixie --seed 7 --tidy --with keepalived 'cut h1; wait 8'",
                 "./dev soak chaos --machines --episodes=2",
                 "./dev release-check --directory results test week",
