@@ -80,10 +80,7 @@ class RepairsTest {
                 trial -> {
                     Dockerd recoveringManager = trial.manager(1);
                     List<Dockerd> lost = trial.managersExcept(List.of(recoveringManager));
-                    trial.managers()
-                            .forEach(engine -> trial.agent(engine)
-                                    .process()
-                                    .awaitLine("the services passed the task and port checks", REPAIR));
+                    trial.managers().forEach(engine -> awaitChecked(trial, engine));
                     for (Dockerd engine : lost) {
                         trial.agent(engine).close();
                         engine.kill();
@@ -161,7 +158,7 @@ class RepairsTest {
                             "db to run",
                             SwarmTrial.RAFT,
                             () -> !containers(worker, "db").isEmpty());
-                    awaitChecked(trial);
+                    awaitChecked(trial, trial.manager(1));
                     SwarmTrial.pass(SwarmTrial.SOON);
                     trial.manager(2).host().link().cut();
                     trial.agent(master).process().awaitLine("[services-still-running]", REPAIR);
@@ -346,8 +343,12 @@ class RepairsTest {
         return ServiceClient.unanswered(trial.cluster(), trial.cluster().engines());
     }
 
-    private static void awaitChecked(SwarmTrial trial) {
-        trial.agent(trial.manager(1)).process().awaitLine("the services passed the task and port checks", REPAIR);
+    /**
+     * Waits for the first service check that finds no fault. The agent logs it only once, and calls it partial if it
+     * could not yet test the overlay packets to another host, so this matches the text that both messages share.
+     */
+    private static void awaitChecked(SwarmTrial trial, Dockerd engine) {
+        trial.agent(engine).process().awaitLine("s after the last node change", REPAIR);
     }
 
     private static void assertRepaired(SwarmTrial trial, String action, String logLine) {
