@@ -23,9 +23,9 @@ COPY . .
 RUN ./maven --batch-mode --quiet -pl agent -am -Dmaven.test.skip package
 
 FROM ${BASE_IMAGE}
-# Install curl, because hooks and track scripts often use it.
-RUN command -v curl \
- || { apt-get update && apt-get install -y --no-install-recommends ca-certificates curl && rm -rf /var/lib/apt/lists/*; }
+# Install curl, because hooks and track scripts often use it, and ip, which restores a quarantine after a boot.
+RUN { command -v curl && command -v ip; } \
+ || { apt-get update && apt-get install -y --no-install-recommends ca-certificates curl iproute2 && rm -rf /var/lib/apt/lists/*; }
 COPY --from=build /src/agent/target/holdfast /usr/lib/holdfast
 COPY deploy/oci/entrypoint deploy/oci/healthcheck /usr/lib/holdfast/lib/
 # Remove the image's time zone files. Java reads the zone from the target name of the /etc/localtime symlink, so it

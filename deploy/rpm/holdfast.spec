@@ -13,6 +13,7 @@ License: Apache-2.0
 # The bundled Java runtime is private, so its libraries must not satisfy the dependencies of other packages.
 AutoReqProv: no
 Requires: %{holdfast_requires}
+Requires: iproute
 
 %description
 Holdfast runs on every host of a Docker Swarm. It uses VRRP to keep a virtual
@@ -58,6 +59,9 @@ fi
 /usr/bin/holdfast
 /usr/lib/holdfast
 /usr/lib/systemd/system/holdfast.service
+/usr/lib/systemd/system/holdfast-quarantine.service
+/usr/lib/systemd/system/multi-user.target.wants/holdfast-quarantine.service
+/usr/lib/systemd/system/docker.service.wants
 /usr/share/holdfast
 /usr/lib/firewalld/services/holdfast.xml
 /usr/share/bash-completion/completions/holdfast

@@ -93,6 +93,7 @@ public final class Cli {
         commands.put("address remove", new AddressCommand(output, /* allows= */ false));
         commands.put("alerts test", new AlertsTestCommand(output));
         commands.put("heal now", new HealNowCommand(output));
+        commands.put("heal keep", new HealKeepCommand(output));
         commands.put("completion bash", new CompletionCommand(output, this::buildRootSpec));
     }
 
@@ -258,7 +259,7 @@ public final class Cli {
             case "address" -> "Manage service VIPs";
             case "alerts" -> "Test alert delivery";
             case "maintenance" -> "Turn maintenance mode on or off for this host";
-            case "heal" -> "Recover the Swarm from a quorum loss";
+            case "heal" -> "Recover the Swarm from a quorum loss or a split-brain";
             case "completion" -> "Generate a shell completion script";
             default -> throw new IllegalArgumentException("unknown command group " + name);
         };

@@ -29,9 +29,8 @@ record HealNowCommand(Output output) implements Subcommand {
                 .paragraph("It overrides the policy, the waiting periods and the witnesses, but refuses to run if a"
                         + " leader is visible, an election may be in progress, or the reachable managers could form"
                         + " a quorum.")
-                .paragraph("Make sure that the other managers are really down. If a majority is still running behind"
-                        + " a network partition, this command causes split-brain, and the majority's later changes"
-                        + " to the Swarm are discarded.")
+                .paragraph(
+                        "The other managers are quarantined first, so if they turn out to be running behind a network partition, their changes are kept.")
                 .example("Review the effects, then confirm the recovery", "sudo holdfast heal now")
                 .toSpec()
                 .addOption(CommonOptions.flag("--yes", "Do not prompt for confirmation"))
@@ -118,9 +117,8 @@ record HealNowCommand(Output output) implements Subcommand {
                     .append(". The Swarm keeps this host's copy of the services, secrets, configs and networks.\n")
                     .append("The recovery stops the service containers on this host, and normally restarts Docker,")
                     .append(" which also stops all other containers.\n")
-                    .append("If a majority of the managers is still running behind"
-                            + " a network partition, this causes split-brain,")
-                    .append(" and their changes from now on will be discarded.\n");
+                    .append(
+                            "If the other managers are still running behind a network partition, services run on both sides until it ends.\n");
         } else {
             text.append("\nThis host cannot force a new cluster: %s [%s]\n"
                     .formatted(preview.explanation(), preview.reason()));

@@ -4,6 +4,7 @@ import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.OverlayOutcome;
 import dev.holdfast.swarm.core.plan.Operation;
+import dev.holdfast.swarm.core.quarantine.Quarantine;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -53,6 +54,20 @@ public interface HostGateway {
     /** Deletes the network interface with this index. */
     @Mutating
     ApiReply<String> removeLink(int index);
+
+    /**
+     * Blocks an address from a TCP port of this host with a routing rule, unless it is blocked already. Returns why the rule
+     * has not taken effect, if it has not.
+     */
+    @Mutating
+    Optional<String> block(Quarantine.Block block);
+
+    /** Removes every rule of a {@link #block}. Returns why that has failed, if it has. */
+    @Mutating
+    Optional<String> unblock(Quarantine.Block block);
+
+    /** Tries {@link #block} on an address that no host has, and returns why it does not work, if it does not. */
+    Optional<String> findBlockingObstacle();
 
     /** Starts a {@link Watchdog} without waiting for it to become ready. */
     @Mutating

@@ -54,6 +54,26 @@ public record JoinTokens(Secret worker, Secret manager) {
                 createAdmission(nodeId, reply.asManager(), reply.managers()).proof(), reply.proof());
     }
 
+    /** Creates a signed request for another manager's report. */
+    public PeerRequest.Attest createAttestRequest(long nonce) {
+        return new PeerRequest.Attest(nonce, hmac("attest " + nonce));
+    }
+
+    /** Creates the signed reply to a request with this nonce. */
+    public PeerReply.Attested attest(long nonce, PeerReply.Document report) {
+        return new PeerReply.Attested(report, hmac("attested " + nonce + " " + report.json()));
+    }
+
+    /** Returns whether the request was signed with the same manager token. */
+    public boolean isAuthentic(PeerRequest.Attest request) {
+        return constantTimeEquals(createAttestRequest(request.nonce()).proof(), request.proof());
+    }
+
+    /** Returns whether the reply was signed for this nonce with the same manager token. */
+    public boolean isAuthentic(long nonce, PeerReply.Attested reply) {
+        return constantTimeEquals(attest(nonce, reply.report()).proof(), reply.proof());
+    }
+
     /** Returns the setting with a proof that covers all its other components. */
     public ClusterSetting sign(ClusterSetting setting) {
         String proof = hmac("setting %s\n%s\n%s\n%s"

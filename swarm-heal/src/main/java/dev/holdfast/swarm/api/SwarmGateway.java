@@ -3,6 +3,7 @@ package dev.holdfast.swarm.api;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.DockerReplies;
 import dev.holdfast.swarm.core.cluster.ForceRequest;
+import dev.holdfast.swarm.core.cluster.LogPosition;
 import java.nio.file.Path;
 import java.util.Optional;
 
@@ -43,8 +44,12 @@ public interface SwarmGateway {
         return Optional.empty();
     }
 
-    /** Reads the index of the last entry in the Raft log on disk. Returns empty if no entry is readable. */
-    Optional<Long> readLastLogIndex();
+    /**
+     * Reads the position of the last entry in the Raft log on disk. Returns empty if no entry is readable.
+     *
+     * @param savedDataRoot where to look until Docker has responded, which after a boot can take as long as an election
+     */
+    Optional<LogPosition> readLogEnd(String savedDataRoot);
 
     /** Reads from disk whether the node's key is encrypted, as it is with autolock. Returns empty if it is unreadable. */
     default Optional<Boolean> isKeyEncrypted() {

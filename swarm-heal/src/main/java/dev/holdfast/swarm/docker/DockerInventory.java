@@ -2,113 +2,142 @@ package dev.holdfast.swarm.docker;
 
 import static dev.holdfast.swarm.docker.DockerJson.text;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.Availability;
 import dev.holdfast.swarm.core.cluster.SwarmInventory;
 import dev.holdfast.swarm.core.cluster.SwarmInventory.Item;
+import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.docker.DockerJson.RawObject;
 import dev.holdfast.swarm.host.StateDirectory;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
-import java.util.Optional;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads the {@link SwarmInventory}: the objects that users have created or changed, each with a fingerprint (a hash of
  * its spec). After a split-brain, Holdfast compares the inventories of both sides.
+ *
+ * <p>A fingerprint ignores what changes without a user's decision, such as Holdfast's own edits. It also ignores IDs
+ * where it can, so that the same deploy on both sides has the same result.
  */
 record DockerInventory(DockerApi api) {
+
     private static final int FINGERPRINT_LENGTH = 16;
 
-    /** The kinds of object that Docker can list, in the order of the inventory. */
-    private enum Kind {
-        SERVICE("service", "/services"),
-        SECRET("secret", "/secrets"),
-        CONFIG("config", "/configs"),
-        NETWORK("network", "/networks" + DockerApi.filter("scope", "swarm")),
-        NODE("node", "/nodes");
+    /** The labels of <a href="https://github.com/crazy-max/swarm-cronjob">swarm-cronjob</a>, which scales a job for each run. */
+    private static final String CRON_LABEL = "swarm.cronjob.enable";
 
-        private final String label;
-        private final String listPath;
+    private static final String CRON_STATE_LABEL = "swarm.cronjob.scaledown";
 
-        Kind(String label, String listPath) {
-            this.label = label;
-            this.listPath = listPath;
-        }
-    }
+    private static final Comparator<Item> BY_NAME =
+            Comparator.comparing(Item::name).thenComparing(Item::id);
+
+    /** A network, which unlike the other objects has no spec. */
+    private record Network(
+            @JsonProperty("Id") @Nullable String id,
+            @JsonProperty("Name") @Nullable String name,
+            @JsonProperty("Ingress") boolean ingress,
+            @JsonProperty("Attachable") boolean attachable,
+            @JsonProperty("Internal") boolean internal,
+            @JsonProperty("Driver") @Nullable String driver,
+            @JsonProperty("IPAM") @Nullable ObjectNode ipam,
+            @JsonProperty("Options") @Nullable ObjectNode options,
+            @JsonProperty("Labels") @Nullable ObjectNode labels) {}
 
     /** Returns the inventory, or the failure of the first request that fails. */
     ApiReply<SwarmInventory> read() {
-        return listAllItems().map(SwarmInventory::new);
+        return api.list("/networks" + DockerApi.filter("scope", "swarm"), Network.class, DockerInventory::toNetworkItem)
+                .flatMap(this::readWith);
     }
 
-    private ApiReply<List<Item>> listAllItems() {
+    private ApiReply<SwarmInventory> readWith(List<Item> networks) {
+        Map<String, String> networkNames = new HashMap<>();
+        networks.forEach(network -> networkNames.put(network.id(), network.name()));
         List<Item> items = new ArrayList<>();
-        for (Kind kind : Kind.values()) {
-            ApiReply<List<Item>> reply = listItems(kind);
-            if (!(reply instanceof ApiReply.Ok<List<Item>>(List<Item> itemsOfKind))) {
-                return reply;
-            }
-            items.addAll(itemsOfKind);
-        }
-        return api.get("/swarm", ObjectNode.class).map(swarm -> {
-            items.add(toSettingsItem(swarm));
-            return items;
-        });
+        return addAll(items, list("/services", service -> toServiceItem(service, networkNames)))
+                .flatMap(_ -> addAll(items, list("/secrets", DockerInventory::toSecretItem)))
+                .flatMap(_ -> addAll(items, list("/configs", config -> toItem("config", config, specOf(config)))))
+                .flatMap(_ -> addAll(items, new ApiReply.Ok<>(networks)))
+                .flatMap(_ -> addAll(
+                        items, api.list("/nodes", RawObject.class, node -> node).map(DockerInventory::toNodeItems)))
+                .flatMap(_ ->
+                        addAll(items, api.get("/swarm", ObjectNode.class).map(swarm -> List.of(toSettingsItem(swarm)))))
+                .map(_ -> new SwarmInventory(items));
     }
 
-    private ApiReply<List<Item>> listItems(Kind kind) {
-        Comparator<Item> byName = Comparator.comparing(Item::name).thenComparing(Item::id);
-        return api.list(kind.listPath, RawObject.class, object -> toItem(kind, object))
-                .map(items ->
-                        items.stream().flatMap(Optional::stream).sorted(byName).toList());
+    private ApiReply<List<Item>> list(String path, Function<RawObject, Item> toItem) {
+        return api.list(path, RawObject.class, toItem);
     }
 
-    private static Item toSettingsItem(ObjectNode swarm) {
-        String fingerprint = fingerprint(swarm.deepCopy().retain("Spec", "JoinTokens"));
-        return new Item("swarm", text(swarm, "ID"), "settings or join tokens", fingerprint);
+    private static ApiReply<Boolean> addAll(List<Item> items, ApiReply<List<Item>> reply) {
+        return reply.map(listed -> items.addAll(listed.stream().sorted(BY_NAME).toList()));
     }
 
-    /** Converts an object. Returns empty for the ingress network and for a node with default settings. */
-    private static Optional<Item> toItem(Kind kind, RawObject object) {
-        ObjectNode spec = object.spec();
-        return spec == null ? toItemWithoutSpec(kind, object) : toItemWithSpec(kind, object, spec);
-    }
-
-    /** Converts a network. It needs no fingerprint, because it cannot be changed, only recreated under another ID. */
-    private static Optional<Item> toItemWithoutSpec(Kind kind, RawObject network) {
-        if (network.ingress()) {
-            return Optional.empty();
-        }
-        return Optional.of(new Item(kind.label, text(network.id()), text(network.name()), /* fingerprint= */ ""));
-    }
-
-    /** Converts a service, secret, config or node. */
-    private static Optional<Item> toItemWithSpec(Kind kind, RawObject object, ObjectNode spec) {
-        removeAutomaticServiceEdits(spec);
-        removeAutomaticNodeEdits(spec);
-        if (kind == Kind.NODE && hasDefaultSettings(spec)) {
-            return Optional.empty();
-        }
-        // Nodes are named after their host. All other objects have a name in their spec.
-        String name = object.host() != null ? text(object.host().name()) : text(spec, "Name");
-        return Optional.of(new Item(kind.label, text(object.id()), name, fingerprint(spec)));
-    }
-
-    /** Removes the restart counter and Holdfast's placement constraint, if the spec has them. */
-    private static void removeAutomaticServiceEdits(ObjectNode spec) {
+    private static Item toServiceItem(RawObject service, Map<String, String> networkNames) {
+        ObjectNode spec = specOf(service);
+        DockerPins.removePin(spec);
+        DockerPins.removeConstraint(spec, SwarmService.REQUEUE_CONSTRAINT);
         if (spec.path("TaskTemplate") instanceof ObjectNode template) {
             template.remove("ForceUpdate");
-            DockerPins.removePin(spec);
         }
+        boolean isJob = spec.path("Labels").has(CRON_LABEL)
+                || spec.at("/TaskTemplate/RestartPolicy/Condition").asText().equals("none");
+        if (isJob && spec.at("/Mode/Replicated") instanceof ObjectNode replicated) {
+            replicated.remove("Replicas");
+            spec.withObject("/Labels").remove(CRON_STATE_LABEL);
+        }
+        for (ObjectNode attachment : parentsOf("Target", spec.at("/TaskTemplate/Networks"))) {
+            attachment.put("Target", networkNames.getOrDefault(text(attachment, "Target"), text(attachment, "Target")));
+        }
+        // A reference also has the object's name, and that object has its own fingerprint.
+        parentsOf("SecretID", spec).forEach(reference -> reference.remove("SecretID"));
+        parentsOf("ConfigID", spec).forEach(reference -> reference.remove("ConfigID"));
+        return toItem("service", service, spec);
     }
 
-    /** Removes the role and Holdfast's drain or pause, because a recovery changes them without a user's involvement. */
-    private static void removeAutomaticNodeEdits(ObjectNode spec) {
-        spec.remove("Role");
-        DockerSwarmAdministration.uncordon(spec);
+    private static List<ObjectNode> parentsOf(String field, JsonNode tree) {
+        return tree.findParents(field).stream().map(ObjectNode.class::cast).toList();
+    }
+
+    /** Docker does not reveal a secret's value, so two secrets are only the same if they have the same ID. */
+    private static Item toSecretItem(RawObject secret) {
+        return toItem("secret", secret, specOf(secret).put("ID", text(secret.id())));
+    }
+
+    private static Item toNetworkItem(Network network) {
+        ObjectNode settings = DockerJson.JSON.valueToTree(network);
+        settings.remove("Id");
+        return new Item("network", text(network.id()), text(network.name()), fingerprint("network", settings));
+    }
+
+    /**
+     * Returns one item for each host. A rejoin gives a host a second entry until the old one is removed, and the new entry
+     * gets its settings a moment later, so an entry with settings is preferred. The role is ignored, because a rejoin
+     * changes that too.
+     */
+    private static List<Item> toNodeItems(List<RawObject> nodes) {
+        Map<String, ObjectNode> byHost = new TreeMap<>();
+        for (RawObject node : nodes) {
+            String host = node.host() == null ? "" : text(node.host().name());
+            ObjectNode spec = specOf(node);
+            spec.remove("Role");
+            DockerSwarmAdministration.uncordon(spec);
+            if (!host.isEmpty() && (!byHost.containsKey(host) || !hasDefaultSettings(spec))) {
+                byHost.put(host, spec);
+            }
+        }
+        List<Item> items = new ArrayList<>();
+        byHost.forEach((host, spec) -> items.add(new Item("node", host, host, fingerprint("node " + host, spec))));
+        return items;
     }
 
     private static boolean hasDefaultSettings(ObjectNode nodeSpec) {
@@ -116,11 +145,24 @@ record DockerInventory(DockerApi api) {
                 && text(nodeSpec, "Availability").equals(Availability.ACTIVE.label());
     }
 
+    private static Item toSettingsItem(ObjectNode swarm) {
+        ObjectNode settings = swarm.deepCopy().retain("Spec", "JoinTokens");
+        DockerSwarmAdministration.undoSnapshotTrigger(settings.withObject("/Spec"));
+        return new Item("swarm", text(swarm, "ID"), "settings or join tokens", fingerprint("swarm", settings));
+    }
+
+    private static ObjectNode specOf(RawObject object) {
+        return Objects.requireNonNullElseGet(object.spec(), DockerJson.JSON::createObjectNode);
+    }
+
+    private static Item toItem(String kind, RawObject object, ObjectNode spec) {
+        return new Item(kind, text(object.id()), text(spec, "Name"), fingerprint(kind, spec));
+    }
+
     /** Returns a short hash of the spec. Empty parts are ignored, because Docker treats them like missing ones. */
-    private static String fingerprint(JsonNode spec) {
-        JsonNode copy = spec.deepCopy();
-        removeEmptyParts(copy);
-        return StateDirectory.checksum(copy.toString()).substring(0, FINGERPRINT_LENGTH);
+    private static String fingerprint(String kind, JsonNode spec) {
+        removeEmptyParts(spec);
+        return StateDirectory.checksum(kind + spec).substring(0, FINGERPRINT_LENGTH);
     }
 
     /** Removes null and empty fields in place. Children come first, because that may leave their parent empty. */

@@ -174,7 +174,7 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
     }
 
     /** Removes the temporary edits of {@link #triggerRaftSnapshot} from the Swarm's spec, if it has them. */
-    private static void undoSnapshotTrigger(ObjectNode spec) {
+    static void undoSnapshotTrigger(ObjectNode spec) {
         if (spec.path("Labels").has(SAVED_INTERVAL_LABEL)) {
             restoreSnapshotInterval(spec);
             spec.withObject("/Labels").remove(SAVED_INTERVAL_LABEL);

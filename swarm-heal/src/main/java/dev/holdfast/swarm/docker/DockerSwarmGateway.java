@@ -20,6 +20,7 @@ import dev.holdfast.swarm.core.cluster.DockerReplies;
 import dev.holdfast.swarm.core.cluster.DockerReplies.SwarmInfo;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.ForceRequest;
+import dev.holdfast.swarm.core.cluster.LogPosition;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.NodeAddresses;
 import dev.holdfast.swarm.core.cluster.NodeRole;
@@ -152,12 +153,16 @@ public final class DockerSwarmGateway implements SwarmGateway {
 
     @Override
     public Optional<Path> swarmDirectory() {
-        return dataRoot.flatMap(root -> HostFiles.ofThisHost().find(Path.of(root, "swarm")));
+        return dataRoot.flatMap(DockerSwarmGateway::findSwarmDirectory);
+    }
+
+    private static Optional<Path> findSwarmDirectory(String root) {
+        return HostFiles.ofThisHost().find(Path.of(root, "swarm"));
     }
 
     @Override
-    public Optional<Long> readLastLogIndex() {
-        return swarmDirectory().flatMap(raftLog::lastIndex);
+    public Optional<LogPosition> readLogEnd(String savedDataRoot) {
+        return findSwarmDirectory(dataRoot.orElse(savedDataRoot)).flatMap(raftLog::end);
     }
 
     @Override

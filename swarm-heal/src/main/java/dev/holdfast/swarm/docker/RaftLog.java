@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.docker;
 
+import dev.holdfast.swarm.core.cluster.LogPosition;
 import java.io.BufferedInputStream;
 import java.io.DataInputStream;
 import java.io.EOFException;
@@ -17,12 +18,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the index of the last entry from a manager's Raft write-ahead log. Agents compare this index to find the
+ * Reads the position of the last entry from a manager's Raft write-ahead log. Agents compare it to find the
  * manager with the newest state, and Docker does not report it without a leader.
  *
  * <p>The log has etcd's format. Each frame consists of a little-endian 8-byte header, a protobuf record and
  * padding. The header's low 56 bits are the record's length; if its sign bit is set, its highest byte also holds
- * the padding's length. Only an entry's payload is encrypted, not its index.
+ * the padding's length. Only an entry's payload is encrypted, not its term and index.
  */
 final class RaftLog {
 
@@ -37,12 +38,12 @@ final class RaftLog {
     private static final int MAX_PREFIX_BYTES = 66;
 
     /** A cached result. A file has up to 64 MB, so it is scanned again only after it has changed. */
-    private record Scan(Path file, FileTime modified, long lastIndex) {}
+    private record Scan(Path file, FileTime modified, Optional<LogPosition> end) {}
 
     private @Nullable Scan scan;
 
-    /** Returns the index of the last entry, or empty if no entry is readable. */
-    synchronized Optional<Long> lastIndex(Path swarmDirectory) {
+    /** Returns the position of the last entry, or empty if no entry is readable. */
+    synchronized Optional<LogPosition> end(Path swarmDirectory) {
         try (Stream<Path> files = Files.list(swarmDirectory.resolve("raft/wal-v3-encrypted"))) {
             List<Path> newestFirst = files.filter(file -> file.toString().endsWith(".wal"))
                     .sorted(Comparator.reverseOrder())
@@ -52,11 +53,11 @@ final class RaftLog {
                 if (scan == null
                         || !scan.file().equals(file)
                         || !scan.modified().equals(modified)) {
-                    scan = new Scan(file, modified, lastIndexIn(file));
+                    scan = new Scan(file, modified, endOf(file));
                 }
                 // A newly started file has no entries yet, in which case the previous file has the last one.
-                if (scan.lastIndex() > 0) {
-                    return Optional.of(scan.lastIndex());
+                if (scan.end().isPresent()) {
+                    return scan.end();
                 }
             }
         } catch (IOException | UncheckedIOException | BufferUnderflowException e) {
@@ -66,9 +67,9 @@ final class RaftLog {
         return Optional.empty();
     }
 
-    /** Returns 0 if the file has no entries. Raft indexes start at 1. */
-    private static long lastIndexIn(Path file) throws IOException {
-        long lastIndex = 0;
+    /** Returns empty if the file has no entries. */
+    private static Optional<LogPosition> endOf(Path file) throws IOException {
+        Optional<LogPosition> end = Optional.empty();
         try (DataInputStream log =
                 new DataInputStream(new BufferedInputStream(Files.newInputStream(file), BUFFER_BYTES))) {
             // The file is preallocated with zeros, so a zero header marks the end.
@@ -80,18 +81,18 @@ final class RaftLog {
                 ByteBuffer record = ByteBuffer.wrap(prefix);
                 if (readVarintField(record) == ENTRY_TYPE) {
                     // The record continues with its checksum and the length of its data. The data is the entry, whose
-                    // type and term precede the index. Skip those four fields.
-                    for (int i = 0; i < 4; i++) {
+                    // type precedes its term and its index. Skip those three fields.
+                    for (int i = 0; i < 3; i++) {
                         readVarintField(record);
                     }
-                    lastIndex = readVarintField(record);
+                    end = Optional.of(new LogPosition(readVarintField(record), readVarintField(record)));
                 }
             }
         } catch (EOFException e) {
             // The file ends without zeros, possibly within a frame that Docker is still writing.
-            return lastIndex;
+            return end;
         }
-        return lastIndex;
+        return end;
     }
 
     private static long readFrameHeader(DataInputStream log) throws IOException {

@@ -19,6 +19,8 @@ import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.SettingKey;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Result;
+import dev.holdfast.swarm.core.quarantine.OldManager;
+import dev.holdfast.swarm.core.quarantine.Quarantine;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.NodeRoles;
 import java.util.ArrayList;
@@ -50,6 +52,9 @@ public final class EnumDefaults extends SimpleModule {
             // With these defaults, a node neither leaves the Swarm nor gains privileges.
             PeerReply.NodeStatus.Kind.REACHABLE,
             NodeRoles.ListedRole.WORKER,
+            // With these defaults, a quarantine continues.
+            Quarantine.Phase.ACTIVE,
+            OldManager.Status.AHEAD,
             // No VIP is handed over to a host whose role is unknown.
             AddressReport.ElectionRole.OUT,
             AddressReport.Kind.CONFIGURED,

@@ -2,11 +2,13 @@ package dev.holdfast.swarm.loop;
 
 import dev.holdfast.swarm.core.world.KnownPeers;
 import dev.holdfast.swarm.core.world.Observation;
+import dev.holdfast.swarm.core.world.QuarantineTracking;
 import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.sense.HealEnvironment;
 import java.time.Duration;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.Function;
 
 /**
  * The thread-safe holder of the latest {@link World}, the immutable snapshot of everything that the agent knows. Any
@@ -60,6 +62,20 @@ final class CurrentWorld {
             // The exception must not propagate: the caller may be the executor, in the middle of an operation.
             listener.onInternalError(e);
         }
+    }
+
+    /** Replaces the quarantine with a function of the world, atomically, and returns the result. */
+    synchronized QuarantineTracking updateQuarantine(Function<World, QuarantineTracking> update) {
+        QuarantineTracking next = update.apply(world);
+        if (!next.equals(world.transientState().quarantine())) {
+            apply(new Observation.QuarantineChanged(next));
+        }
+        return next;
+    }
+
+    /** Returns the quarantine without advancing the world. */
+    synchronized QuarantineTracking quarantine() {
+        return world.transientState().quarantine();
     }
 
     /** Advances the world to the current time, applies all queued observations, and returns the result. */

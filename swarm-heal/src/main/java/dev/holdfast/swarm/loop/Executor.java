@@ -67,8 +67,16 @@ final class Executor {
     private final CurrentWorld world;
     private final QueryScheduler queries;
     private final Journal journal;
+    private final QuarantineKeeper quarantine;
 
-    Executor(HealEnvironment environment, Gate gate, CurrentWorld world, QueryScheduler queries, Journal journal) {
+    Executor(
+            HealEnvironment environment,
+            Gate gate,
+            CurrentWorld world,
+            QueryScheduler queries,
+            Journal journal,
+            QuarantineKeeper quarantine) {
+        this.quarantine = quarantine;
         this.environment = environment;
         this.gate = gate;
         this.world = world;
@@ -101,6 +109,9 @@ final class Executor {
     }
 
     private ActionHistory.Entry end(ActionHistory.Entry entry, Result result, String message) {
+        if (result == Result.CANCELED && entry.action() == Action.FORCE) {
+            quarantine.cancel(entry.id());
+        }
         Level level = switch (result) {
             case SUCCESS -> Level.WARN;
             case FAILURE -> Level.ERROR;
@@ -124,6 +135,13 @@ final class Executor {
             ActionHistory.Entry journaled = journal.begin(id, admitted);
             if (admitted.operation() instanceof Operation.Force) {
                 keepAnonymousVolumes();
+            }
+            if (admitted.operation() instanceof Operation.Force force) {
+                // This precedes the final check, which must be the last step before the call.
+                Optional<String> failure = quarantine.begin(id, force);
+                if (failure.isPresent() && admitted.reason() != Reason.OPERATOR_REQUEST) {
+                    return new Plan.Refuse(Reason.CANNOT_QUARANTINE, failure);
+                }
             }
             refreshQueries(rule, admitted);
             try {
@@ -218,8 +236,7 @@ final class Executor {
     private static Plan watchdogUnavailable(Exception cause) {
         return new Plan.Refuse(
                 Reason.NO_PIN_WATCHDOG,
-                cause.getMessage()
-                        + "; holdfast heal now forces a new cluster without the watchdog, but risks split-brain if the other managers are still running");
+                cause.getMessage() + "; holdfast heal now forces a new cluster without the watchdog");
     }
 
     private static List<Operation.ServicePin> requiredPins(Plan plan) {

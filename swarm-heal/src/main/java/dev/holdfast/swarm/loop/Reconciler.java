@@ -23,6 +23,7 @@ import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.journal.Journal;
 import dev.holdfast.swarm.sense.HealEnvironment;
 import dev.holdfast.swarm.sense.Sensors;
+import dev.holdfast.swarm.sense.SignedReports;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -67,6 +68,8 @@ public final class Reconciler {
     private final HealRequests healRequests;
     private final RejoinRequestHandler rejoinRequests;
     private final DecisionLog decisionLog;
+    private final QuarantineKeeper quarantine;
+    private final KeepRequests keepRequests;
     /** Whether a background write is running. There is at most one; a later round saves what changes meanwhile. */
     private final AtomicBoolean saving = new AtomicBoolean();
     /** The state that was last loaded or successfully written. */
@@ -113,7 +116,9 @@ public final class Reconciler {
         journal.load().entries().forEach(entry -> world.apply(new Observation.ActionRecorded(entry)));
         this.queries = new QueryScheduler(environment, new Sensors(environment, journal), world);
         this.healRequests = new HealRequests(environment.clock(), gate, world, queries, journal);
-        this.executor = new Executor(environment, gate, world, queries, journal);
+        this.quarantine = new QuarantineKeeper(environment, world, journal);
+        this.keepRequests = new KeepRequests(environment, world, quarantine, healRequests, journal);
+        this.executor = new Executor(environment, gate, world, queries, journal, quarantine);
         this.rejoinRequests = new RejoinRequestHandler(world, environment.administration());
         this.decisionLog = new DecisionLog(journal, listener, savedState);
     }
@@ -123,6 +128,7 @@ public final class Reconciler {
         // Read this before the world. Otherwise an action could end between the two reads, and this round would start
         // it again, based on a world that lacks its result.
         boolean executorIdle = running == null;
+        advanceQuarantine();
         assessAddresses();
         Round round = currentRound();
         world.apply(round.toObservation());
@@ -143,6 +149,15 @@ public final class Reconciler {
         }
         saveInBackground(round.world());
         return nextRound.since(now);
+    }
+
+    private void advanceQuarantine() {
+        try {
+            quarantine.advance();
+            keepRequests.forceIfChosen(recentWorld());
+        } catch (RuntimeException e) {
+            listener.onInternalError(e);
+        }
     }
 
     /** Evaluates how well this host can serve its VIPs, and reports that to the listener. */
@@ -286,6 +301,7 @@ public final class Reconciler {
             }
 
             case PeerRequest.Standing(String nodeId) -> rejoinRequests.nodeStatus(nodeId);
+            case PeerRequest.Attest attest -> new SignedReports(environment).answer(attest, world.get());
             case PeerRequest.Inventory _ -> rejoinRequests.inventory();
             case PeerRequest.Readmit readmit -> rejoinRequests.readmit(requester, readmit);
 
@@ -295,6 +311,10 @@ public final class Reconciler {
 
     public HealRequests healRequests() {
         return healRequests;
+    }
+
+    public KeepRequests keepRequests() {
+        return keepRequests;
     }
 
     public Journal journal() {

@@ -66,6 +66,14 @@ public interface ManagerProbe {
     }
 
     /**
+     * Connects once to a manager's Raft port, with a timeout of a second. The outcome is {@code REFUSED} only if the host
+     * itself has refused the connection. A firewall's rejection is {@code SILENT}, because the manager may be running.
+     */
+    default PortOutcome probeSwarmPort(Endpoint manager) {
+        return probePort(manager, Duration.ofSeconds(1));
+    }
+
+    /**
      * Returns whether the endpoint proves within ten seconds that it is another manager of the Swarm. See
      * {@link SwarmCa#verifyManager}.
      */
@@ -160,7 +168,7 @@ public interface ManagerProbe {
                     () -> manager.address().filter(hostProbe).isPresent(),
                     task -> Thread.ofVirtual().start(task));
             try {
-                return probeRaftPort(manager);
+                return probeRaftPort(manager, TIMEOUT);
             } catch (BindException e) {
                 // The JDK throws this for EACCES, which results from an ICMPv6 "prohibited" and never from a dead
                 // host.
@@ -171,12 +179,25 @@ public interface ManagerProbe {
             }
         }
 
+        @Override
+        public PortOutcome probeSwarmPort(Endpoint manager) {
+            try {
+                return switch (probeRaftPort(manager, Duration.ofSeconds(1))) {
+                    case ANSWERS -> PortOutcome.OPEN;
+                    case SILENT -> PortOutcome.REFUSED;
+                    case HIDDEN -> PortOutcome.SILENT;
+                };
+            } catch (IOException e) {
+                return PortOutcome.SILENT;
+            }
+        }
+
         /** Probes the port, and determines who refuses the connection. Any failure other than a refusal is thrown. */
-        private static ProbeOutcome probeRaftPort(Endpoint manager) throws IOException {
+        private static ProbeOutcome probeRaftPort(Endpoint manager, Duration timeout) throws IOException {
             for (int i = 0; i < ICMP_REJECTIONS_NEEDED; i++) {
                 String icmpCountersBefore = ProcNet.unreachablesReceived();
                 try {
-                    connect(manager, TIMEOUT);
+                    connect(manager, timeout);
                     return ProbeOutcome.ANSWERS;
                 } catch (ConnectException e) {
                     // A stopped daemon refuses with a TCP reset and a firewall with ICMP, but Java throws the same

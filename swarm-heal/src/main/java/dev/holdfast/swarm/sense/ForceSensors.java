@@ -3,6 +3,7 @@ package dev.holdfast.swarm.sense;
 import dev.holdfast.swarm.api.SwarmGateway;
 import dev.holdfast.swarm.core.cluster.AdvertiseAddress;
 import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.cluster.LogPosition;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.OwnNode;
 import dev.holdfast.swarm.core.cluster.ProbeOutcome;
@@ -40,7 +41,7 @@ record ForceSensors(HealEnvironment environment, World world) {
         SwarmGateway docker = environment.swarm();
         return new LocalFacts(
                 environment.uptime().sinceBoot(),
-                docker.readLastLogIndex(),
+                docker.readLogEnd(world.persistentState().dataFolder()).map(LogPosition::index),
                 docker.swarmDirectory().map(this::freeBytes),
                 docker.isKeyEncrypted(),
                 findAddressChange(),

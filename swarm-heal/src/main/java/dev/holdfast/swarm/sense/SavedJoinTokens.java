@@ -4,7 +4,9 @@ import dev.holdfast.swarm.api.JoinTokens;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.host.StateDirectory;
 import java.io.IOException;
+import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * Stores the Swarm's join tokens on disk, so that a manager that drops out can rejoin, and can sign settings
@@ -15,7 +17,28 @@ public final class SavedJoinTokens {
     /** The file in the state directory; only its owner can read it. */
     static final String FILE = "join-tokens";
 
+    /** A copy that a quarantine keeps, because the old managers do not learn of a rotation in the forced cluster. */
+    private static final String QUARANTINE_FILE = "quarantine-tokens";
+
     private SavedJoinTokens() {}
+
+    /** Returns the tokens that prove to a quarantine that an agent is a manager's, those from before the force first. */
+    static List<JoinTokens> loadForQuarantine(StateDirectory directory) {
+        return Stream.concat(directory.tryLoad(QUARANTINE_FILE, JoinTokens.class).stream(), load(directory).stream())
+                .distinct()
+                .toList();
+    }
+
+    /** Copies the saved tokens when a quarantine begins, and deletes the copy when it ends. */
+    public static void keepForQuarantine(StateDirectory directory, boolean keep) throws IOException {
+        boolean hasCopy = directory.size(QUARANTINE_FILE) > 0;
+        Optional<JoinTokens> tokens = load(directory);
+        if (keep && !hasCopy && tokens.isPresent()) {
+            directory.save(QUARANTINE_FILE, tokens.get());
+        } else if (!keep && hasCopy) {
+            directory.delete(QUARANTINE_FILE);
+        }
+    }
 
     /** Returns the saved tokens, or empty if there are none or they cannot be read. */
     public static Optional<JoinTokens> load(StateDirectory directory) {

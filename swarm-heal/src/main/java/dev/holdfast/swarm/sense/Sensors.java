@@ -12,6 +12,7 @@ import dev.holdfast.swarm.core.cluster.OverlayOutcome;
 import dev.holdfast.swarm.core.cluster.PortOutcome;
 import dev.holdfast.swarm.core.cluster.SharedVolume;
 import dev.holdfast.swarm.core.cluster.SwarmClassifier;
+import dev.holdfast.swarm.core.cluster.SwarmContents;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.config.Witness;
@@ -108,10 +109,17 @@ public final class Sensors {
             case Query.CheckLinkDown(int index) ->
                 environment.host().listDownLinks().containsKey(index);
 
-            // Manager membership and rejoining.
-            case Query.ProbeManagerDirectly(Endpoint manager) ->
-                environment.managerProbe().probe(manager);
+            // The quarantine of the old managers.
+            case Query.ProbeSwarmPort(Endpoint manager) ->
+                environment.managerProbe().probeSwarmPort(manager);
+            case Query.GetManagerReport(String agent) -> new SignedReports(environment).fetch(agent);
+            case Query.ReadLogEnd _ ->
+                environment.swarm().readLogEnd(world.persistentState().dataFolder());
+            case Query.ReadContents _ ->
+                environment.administration().readInventory().map(SwarmContents::of);
+            case Query.CheckBlocking _ -> environment.host().findBlockingObstacle();
 
+            // Manager membership and rejoining.
             case Query.ListSwarmObjects _ -> environment.administration().readInventory();
             case Query.GetNodeSetup _ -> environment.administration().readNodeSetup();
             case Query.FindReplacementAddress(Optional<String> oldAddress) ->

@@ -2,6 +2,7 @@ package dev.holdfast.swarm.docker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.swarm.core.cluster.LogPosition;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -85,20 +86,20 @@ class RaftLogTest {
     @Test
     void readsLastIndexFromNewestFileWithEntries() throws IOException {
         writeLog("0000000000000000-0000000000000000.wal", 100, PREALLOCATED_TAIL);
-        assertThat(new RaftLog().lastIndex(swarmDirectory)).contains(100L);
+        assertThat(new RaftLog().end(swarmDirectory)).contains(new LogPosition(2, 100));
         writeLog("0000000000000001-0000000000000065.wal", 300, TRUNCATED_TAIL);
-        assertThat(new RaftLog().lastIndex(swarmDirectory)).contains(300L);
+        assertThat(new RaftLog().end(swarmDirectory).map(LogPosition::index)).contains(300L);
         // A new file begins without entries.
         writeLog("0000000000000002-000000000000012d.wal", 0, PREALLOCATED_TAIL);
-        assertThat(new RaftLog().lastIndex(swarmDirectory)).contains(300L);
+        assertThat(new RaftLog().end(swarmDirectory).map(LogPosition::index)).contains(300L);
     }
 
     @Test
     void returnsZeroForMissingOrMalformedLog() throws IOException {
-        assertThat(new RaftLog().lastIndex(swarmDirectory)).isEmpty();
-        assertThat(new RaftLog().lastIndex(swarmDirectory.resolve("none"))).isEmpty();
+        assertThat(new RaftLog().end(swarmDirectory)).isEmpty();
+        assertThat(new RaftLog().end(swarmDirectory.resolve("none"))).isEmpty();
         byte[] entryRecordWithoutData = {4, 0, 0, 0, 0, 0, 0, 0, VARINT_1, 2, VARINT_2, 0};
         Files.write(walDirectory.resolve("0.wal"), entryRecordWithoutData);
-        assertThat(new RaftLog().lastIndex(swarmDirectory)).isEmpty();
+        assertThat(new RaftLog().end(swarmDirectory)).isEmpty();
     }
 }

@@ -125,7 +125,9 @@ public final class ReconcilerFixture implements HealListener, Threads {
         stubs.put("listGossipPeers", _ -> new ApiReply.Ok<>(Set.of()));
         stubs.put("readNodeSetup", _ -> new ApiReply.Ok<>(NodeSetup.DEFAULTS));
         stubs.put("startDataWatchdog", _ -> (HostGateway.Watchdog) watchdogPins::addAll);
-        stubs.put("readLastLogIndex", _ -> Optional.empty());
+        for (String method : List.of("readLogEnd", "block", "unblock", "findBlockingObstacle")) {
+            stubs.put(method, _ -> Optional.empty());
+        }
         restart().runSeconds(1);
     }
 

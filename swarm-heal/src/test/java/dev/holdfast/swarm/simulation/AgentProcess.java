@@ -107,9 +107,10 @@ final class AgentProcess extends VirtualTime.VirtualProcess implements Threads, 
                 || time.now() - startedAt < FINE_PERIOD_AFTER_START) {
             return FINE_ROUND_PERIOD;
         }
-        // Only a VRRP MASTER without a leader needs the full rate. Halving it elsewhere speeds up the simulation.
+        // Only a VRRP MASTER without a leader, and a host with a quarantine, need the full rate.
+        // Halving it elsewhere speeds up the simulation.
         boolean mayHaveToRecover = host.master && !host.docker.hasSession;
-        return mayHaveToRecover ? ROUND_PERIOD : 2 * ROUND_PERIOD;
+        return mayHaveToRecover || !host.blockedAddresses.isEmpty() ? ROUND_PERIOD : 2 * ROUND_PERIOD;
     }
 
     /** Returns n for a one-in-n chance of a crash. Crashes are most likely during and just after an action. */

@@ -2,6 +2,8 @@ package dev.holdfast.swarm.simulation;
 
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.Query;
+import java.util.List;
+import java.util.Optional;
 
 /**
  * The {@link Simulation}'s view of the Holdfast agent on one host. An agent may be killed at any time without
@@ -39,8 +41,11 @@ interface AgentUnderTest {
     /** Returns whether the agent's status shows a refusal for any of the given reasons. */
     boolean isRefusing(Reason... reasons);
 
-    /** Returns whether the agent's status warns that a forced recovery has discarded changes. */
-    boolean warnsOfDiscardedChanges();
+    /** Returns the hosts between which the agent's status asks the operator to choose, if it does. */
+    Optional<List<String>> requestedChoice();
+
+    /** Simulates {@code holdfast heal keep}. */
+    void keep(String hostName);
 
     /** Returns whether the agent's journal records its last forced recovery as a success. */
     boolean knowsThatItForced();

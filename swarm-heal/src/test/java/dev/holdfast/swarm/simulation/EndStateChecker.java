@@ -7,12 +7,13 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 
 /**
  * Checks the invariants that must hold once a simulated cluster has settled. While faults are active, each Swarm
  * whose agents can act must run its services. After all faults have ended, there must be a single Swarm with a
  * leader and all its managers, and no leftover of a repair, such as a drain or a pin (a temporary placement
- * constraint). If {@code --force-new-cluster} has discarded a change, an agent must warn of that.
+ * constraint). The {@link ChangeChecker} verifies that the Swarm has kept every change.
  *
  * <p>Each {@link Violation} is reported with the first {@link Exemption} that applies, if any.
  * The simulation polls {@link #findViolations} while it waits for repairs, so that method only returns violations. In
@@ -38,14 +39,8 @@ final class EndStateChecker {
     /** For how long each host's connection to the leader has been stalled, indexed by host number. */
     private final int[] stalledSeconds;
 
-    /** For how long each host's agent could see the operator's config while a manager was lost. */
-    private final int[] configVisibleSeconds;
-
     /** For how long in total each host's agent had a leader and a writable disk, and so could save the join token. */
     private final int[] tokenVisibleSeconds;
-
-    /** Whether any agent has had time to record the config, and must therefore report its loss. */
-    private boolean configSeen;
 
     /**
      * The hosts that refused to restart Docker after their recovery. Their status shows the refusal only for an hour.
@@ -67,7 +62,6 @@ final class EndStateChecker {
         this.soleManagerSeconds = new int[scenario.hosts() + 1];
         this.stalledSeconds = new int[scenario.hosts() + 1];
         this.tokenVisibleSeconds = new int[scenario.hosts() + 1];
-        this.configVisibleSeconds = new int[scenario.hosts() + 1];
     }
 
     /** Tracks the conditions that depend on a duration. Called once per simulated second. */
@@ -81,7 +75,7 @@ final class EndStateChecker {
                 reportedUnknownResult.add(host);
             }
             checkStalledConnection(host);
-            trackConfigVisibility(host);
+
             boolean canSave =
                     host.isAgentRunning() && !host.has(Fault.Kind.READ_ONLY) && !host.has(Fault.Kind.DISK_FULL);
             if (canSave && docker.hasLeader()) {
@@ -106,22 +100,6 @@ final class EndStateChecker {
         if (stalledSeconds[host.id] > MAX_STALL_SECONDS) {
             simulation.reportViolation(Violation.Kind.MANAGER_OUT, host + " waits for a stalled connection");
         }
-    }
-
-    /**
-     * Tracks whether an agent could see its quorum work without a manager, after the operator has created the Swarm
-     * config of some scenarios. If that manager later forces a new cluster, the config is discarded, and the agent must
-     * warn of that.
-     */
-    private void trackConfigVisibility(SimulatedHost host) {
-        SimulatedDocker docker = host.docker;
-        boolean configVisible = docker.hasLeader()
-                && docker.replica.hasConfig()
-                && host.canAct()
-                && !host.has(Fault.Kind.DISK_FULL)
-                && Bits.count(docker.branch.reachableMemberSet) < docker.replica.memberCount();
-        configVisibleSeconds[host.id] = configVisible ? configVisibleSeconds[host.id] + 1 : 0;
-        configSeen |= configVisibleSeconds[host.id] >= SECONDS_TO_RECORD_CHANGE;
     }
 
     /** Returns the violations in the current state, including exempt ones. */
@@ -176,7 +154,12 @@ final class EndStateChecker {
         RaftBranch branch = branchesWithLeader.getFirst();
         checkManagers(branch);
         checkLeftovers(branch);
-        checkDroppedConfig(branch);
+        violations.addAll(simulation.changeChecker.findDiscardedChanges(branch));
+        simulation.hosts.stream()
+                .filter(host -> !host.blockedAddresses.isEmpty())
+                .forEach(host -> addViolation(
+                        Violation.Kind.UNFINISHED_REPAIR,
+                        host + " still blocks " + new TreeSet<>(host.blockedAddresses)));
     }
 
     private boolean isRejoinDisabled() {
@@ -226,20 +209,6 @@ final class EndStateChecker {
             if (service.isPinned() && countRunningTasks(branch, service) > 0) {
                 addViolation(Violation.Kind.UNFINISHED_REPAIR, service.id() + " stays pinned");
             }
-        }
-    }
-
-    private void checkDroppedConfig(RaftBranch branch) {
-        if (!branch.store.hasConfig() && simulation.raft.branches.stream().anyMatch(other -> other.store.hasConfig())) {
-            boolean reported = simulation.hosts.stream()
-                    .anyMatch(host -> host.isAgentRunning() && host.process.agent.warnsOfDiscardedChanges());
-            addViolation(
-                    Violation.Kind.CHANGE_DROPPED,
-                    "the config is gone",
-                    Exemption.CHANGE_REPORTED.when(reported),
-                    Exemption.CHANGE_UNSEEN.when(!configSeen),
-                    Exemption.FEATURE_DISABLED.when(isRejoinDisabled()
-                            && simulation.daemons.stream().anyMatch(docker -> docker.stuckOutsideRaft)));
         }
     }
 

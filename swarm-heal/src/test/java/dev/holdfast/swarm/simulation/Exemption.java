@@ -43,8 +43,10 @@ enum Exemption {
     NO_WITNESS(70),
     /** A manager is reachable but its agent is not, so that agent may be recovering the Swarm at the same time. */
     AGENT_UNREACHABLE(98),
-    /** No agent with a writable disk had time to record that the quorum was working without a manager. */
-    CHANGE_UNSEEN(9),
+    /** The old cluster accepted the change in the seconds between the end of the quarantine and its eviction. */
+    CHANGE_AFTER_RELEASE(10),
+    /** The old managers were cleared because they had stopped or restarted, and no agent could report their newer log. */
+    CHANGE_UNREPORTED(100),
     /** The agent or Docker was unavailable after a restart, so it is unknown who started or stopped a container. */
     CONTAINER_UNSEEN(12),
     /** The leader of another Raft branch stopped an {@code on-failure} task, which now appears to have completed. */
@@ -73,8 +75,8 @@ enum Exemption {
     // The agents reported the problem and left it to the operator.
     /** Docker rejected every attempt at the required operation. */
     GAVE_UP(35),
-    /** An agent's status warns that changes were discarded. */
-    CHANGE_REPORTED(690),
+    /** A quarantine has kept two copies of the Swarm's state, and the operator has chosen one with {@code heal keep}. */
+    OPERATOR_CHOOSES(500),
     /** A service has replicas with separate data on several hosts, which no pin can protect. */
     REPLICAS_WITH_DATA(50),
     /**

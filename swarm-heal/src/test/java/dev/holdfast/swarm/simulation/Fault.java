@@ -65,7 +65,7 @@ public record Fault(Kind kind, int startSecond, int durationSeconds, int host, i
         MANUAL_FORCE,
         /** An operator makes a manager leave and rejoin, if the quorum allows that. The old entry stays in Raft. */
         MANUAL_REJOIN,
-        /** An operator creates a Swarm config, a change that a later forced recovery may drop. */
+        /** An operator creates a Swarm config, a change that no forced recovery may discard. */
         CONFIG,
         /** Docker leaves a stale VXLAN link behind. */
         STALE_LINK,
@@ -100,6 +100,8 @@ public record Fault(Kind kind, int startSecond, int durationSeconds, int host, i
         LIVE_RESTORE,
         /** The agent is configured to advertise an address that the host lacks. */
         WRONG_ADDRESS,
+        /** The kernel rejects routing rules. */
+        NO_ROUTING_RULES,
         /** Every attempt to force a new cluster stops the tasks and then fails. */
         FORCE_FAILS,
         /** Requests to the control plane and new connections time out, while Raft keeps working. */

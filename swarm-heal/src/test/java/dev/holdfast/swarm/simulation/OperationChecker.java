@@ -210,7 +210,9 @@ final class OperationChecker {
     }
 
     private boolean isDisabled(Change change) {
-        return change == Change.LEAVE && simulation.scenario.has(Scenario.Trait.NO_REJOIN);
+        return change == Change.LEAVE
+                && simulation.scenario.has(Scenario.Trait.NO_REJOIN)
+                && !simulation.exemptions().contains(Exemption.OPERATOR_CHOOSES);
     }
 
     /** Returns whether the change targets a condition that may still resolve itself. */
@@ -307,7 +309,12 @@ final class OperationChecker {
         }
         int quorumAfterDemotion = (store.memberCount() - 1) / 2 + 1;
         return switch (change) {
-            case RESTART, LEAVE -> lacksQuorumWithout(docker.host, voterSet, store.quorum());
+            case RESTART -> lacksQuorumWithout(docker.host, voterSet, store.quorum());
+            // A side that yields gives up its quorum, which is harmless while another side has a leader.
+            case LEAVE ->
+                lacksQuorumWithout(docker.host, voterSet, store.quorum())
+                        && simulation.raft.branches.stream()
+                                .noneMatch(other -> other != docker.branch && other.leader != null);
             case DEMOTE ->
                 store.findNode(subject)
                         .filter(node -> node.member() && node.isCurrent())

@@ -32,6 +32,9 @@ final class RaftBranch {
     /** The members that the leader reaches, as a {@link Bits} set. */
     int reachableMemberSet;
 
+    /** When a daemon on this branch was last seen not to be running. */
+    long interruptedAt = Simulation.LONG_AGO;
+
     /** When this branch last had a leader with a quorum. */
     long lastQuorumAt;
 

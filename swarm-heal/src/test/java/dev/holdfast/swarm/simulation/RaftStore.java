@@ -10,16 +10,19 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Function;
 
 /**
  * The Raft state of the simulated Swarm. The store is immutable, so a disconnected manager simply keeps its
  * reference to an older version.
  *
+ * @param term the Raft term, which grows with every election
  * @param index the Raft index, which grows with every change
- * @param hasConfig whether the operator's config from {@link Fault.Kind#CONFIG} exists
+ * @param configs the names of the operator's configs from {@link Fault.Kind#CONFIG}
  */
-record RaftStore(long index, List<Node> nodes, List<Service> services, List<Task> tasks, boolean hasConfig) {
+record RaftStore(
+        long term, long index, List<Node> nodes, List<Service> services, List<Task> tasks, Set<String> configs) {
     private static final int ENTRIES_PER_DEPLOYMENT = 30;
 
     /**
@@ -209,7 +212,7 @@ record RaftStore(long index, List<Node> nodes, List<Service> services, List<Task
     }
 
     static RaftStore initial(long index, List<Node> nodes) {
-        return new RaftStore(index, nodes, List.of(), List.of(), /* hasConfig= */ false);
+        return new RaftStore(/* term= */ 1, index, nodes, List.of(), List.of(), Set.of());
     }
 
     Optional<Node> findNodeOf(Task task) {
@@ -258,27 +261,39 @@ record RaftStore(long index, List<Node> nodes, List<Service> services, List<Task
     RaftStore with(Node node) {
         Node written =
                 new Node(node.id(), node.host(), node.manager(), node.member(), node.state(), node.labels(), index + 1);
-        return new RaftStore(index + 1, put(nodes, written, Node::id), services, tasks, hasConfig);
+        return new RaftStore(term, index + 1, put(nodes, written, Node::id), services, tasks, configs);
     }
 
     RaftStore without(Node removed) {
         return new RaftStore(
-                index + 1, nodes.stream().filter(node -> !node.equals(removed)).toList(), services, tasks, hasConfig);
+                term,
+                index + 1,
+                nodes.stream().filter(node -> !node.equals(removed)).toList(),
+                services,
+                tasks,
+                configs);
     }
 
     /** Adds or replaces the service, with the given constraints and labels, and the new Raft index as its version. */
     RaftStore with(Service service, List<String> constraints, Map<String, String> labels) {
         Service written = new Service(service.number(), service.id(), service.spec(), constraints, labels, index + 1);
-        return new RaftStore(index + 1, nodes, put(services, written, Service::id), tasks, hasConfig);
+        return new RaftStore(term, index + 1, nodes, put(services, written, Service::id), tasks, configs);
     }
 
     /** Adds the config as part of a deployment, which writes many Raft entries. */
-    RaftStore withConfig() {
-        return new RaftStore(index + ENTRIES_PER_DEPLOYMENT, nodes, services, tasks, /* hasConfig= */ true);
+    RaftStore withConfig(String name) {
+        Set<String> all = new TreeSet<>(configs);
+        all.add(name);
+        return new RaftStore(term, index + ENTRIES_PER_DEPLOYMENT, nodes, services, tasks, all);
+    }
+
+    /** Begins the term of a new leader, which writes an empty entry. */
+    RaftStore withNextTerm() {
+        return new RaftStore(term + 1, index + 1, nodes, services, tasks, configs);
     }
 
     RaftStore with(Task task) {
-        return new RaftStore(index + 1, nodes, services, put(tasks, task, Task::id), hasConfig);
+        return new RaftStore(term, index + 1, nodes, services, put(tasks, task, Task::id), configs);
     }
 
     /** Returns a copy of the list in which the item replaces the element with the same ID, or is appended. */

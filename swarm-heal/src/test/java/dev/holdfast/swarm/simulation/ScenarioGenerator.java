@@ -60,7 +60,7 @@ public final class ScenarioGenerator {
         hosts = managers + workers;
         networks = 1;
         List<Fault> faults = temporaryManagerOutages();
-        if (oneIn(5)) {
+        if (oneIn(3)) {
             faults = partitionWithChange();
         }
         for (int i = random.nextInt(3); i > 0; i--) {
@@ -99,14 +99,28 @@ public final class ScenarioGenerator {
     }
 
     /**
-     * Separates the upper half of the managers from the gateway, and has an operator create a config on their side.
-     * The other side still reaches the gateway, so it may force a new cluster and thereby drop the config.
+     * Separates the upper half of the managers from the others, and has an operator create a config on either side, both or
+     * neither. With isolated switch ports, both sides still reach the gateway, and may force a new cluster.
      */
     private List<Fault> partitionWithChange() {
-        int upperHalf = Bits.upTo(managers) & ~Bits.upTo(managers / 2);
+        int duration = between(40, 300);
         List<Fault> faults = new ArrayList<>();
-        faults.add(Fault.onNetwork(Kind.PARTITION, /* startSecond= */ 20, between(40, 200), upperHalf, LAN));
-        faults.add(Fault.onHost(Kind.CONFIG, between(40, 100), ONE_TIME, /* host= */ managers));
+        if (oneIn(3)) {
+            for (int lower = 1; lower <= managers / 2; lower++) {
+                for (int upper = managers / 2 + 1; upper <= hosts; upper++) {
+                    faults.add(new Fault(Kind.TWO_WAY_LOSS, /* startSecond= */ 20, duration, lower, upper, LAN));
+                }
+            }
+        } else {
+            int upperHalf = Bits.upTo(managers) & ~Bits.upTo(managers / 2);
+            faults.add(Fault.onNetwork(Kind.PARTITION, /* startSecond= */ 20, duration, upperHalf, LAN));
+        }
+        if (!oneIn(3)) {
+            faults.add(Fault.onHost(Kind.CONFIG, between(40, 50 + duration), ONE_TIME, /* host= */ managers));
+        }
+        if (oneIn(2)) {
+            faults.add(Fault.onHost(Kind.CONFIG, between(100, 110 + duration), ONE_TIME, /* host= */ 1));
+        }
         return faults;
     }
 

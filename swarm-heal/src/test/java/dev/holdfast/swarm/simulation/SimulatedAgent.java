@@ -3,13 +3,15 @@ package dev.holdfast.swarm.simulation;
 import dev.holdfast.swarm.SwarmFixtures;
 import dev.holdfast.swarm.api.Peers;
 import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.cluster.PortOutcome;
 import dev.holdfast.swarm.core.cluster.ProbeOutcome;
 import dev.holdfast.swarm.core.config.HealConfig;
 import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.config.SwarmConfig;
 import dev.holdfast.swarm.core.config.Witness;
+import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
-import dev.holdfast.swarm.core.finding.PartitionFindings;
+import dev.holdfast.swarm.core.finding.QuarantineFindings;
 import dev.holdfast.swarm.core.force.ForceConditions;
 import dev.holdfast.swarm.core.gate.Gate;
 import dev.holdfast.swarm.core.gate.HeartbeatFactory;
@@ -19,6 +21,8 @@ import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.quarantine.QuarantineState;
+import dev.holdfast.swarm.core.quarantine.Situation;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.rules.ForceNewClusterRule;
 import dev.holdfast.swarm.core.rules.Rules;
@@ -32,6 +36,7 @@ import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.host.HealClock;
 import dev.holdfast.swarm.host.Threads;
 import dev.holdfast.swarm.loop.HealListener;
+import dev.holdfast.swarm.loop.KeepRequests;
 import dev.holdfast.swarm.loop.Reconciler;
 import dev.holdfast.swarm.probe.ManagerProbe;
 import dev.holdfast.swarm.sense.HealEnvironment;
@@ -43,6 +48,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -117,6 +123,8 @@ final class SimulatedAgent implements AgentUnderTest, Peers, ManagerProbe, HealL
     }
 
     private static final long PROBE_TIMEOUT_MILLIS = 1500;
+    private static final long SWARM_PORT_TIMEOUT_MILLIS = 1000;
+    private static final Duration BOOT_TIME = Duration.ofSeconds(2);
     private static final long WITNESS_TIMEOUT_MILLIS = 2000;
     private static final InetAddress WITNESS_ADDRESS = SwarmFixtures.ip("10.0.0.99");
     private static final InetAddress VIP = SwarmFixtures.ip("10.0.0.70");
@@ -138,6 +146,7 @@ final class SimulatedAgent implements AgentUnderTest, Peers, ManagerProbe, HealL
     private KnownPeers knownPeers;
 
     private boolean hasNewReports;
+    private String tracedQuarantine = "NONE []";
     private @Nullable Round latestRound;
 
     /** The report of the latest round, computed lazily. */
@@ -275,14 +284,52 @@ final class SimulatedAgent implements AgentUnderTest, Peers, ManagerProbe, HealL
     }
 
     @Override
-    public boolean warnsOfDiscardedChanges() {
-        return latestRound != null
-                && PartitionFindings.of(latestRound.world()).stream()
-                        .anyMatch(finding -> finding.code() == FindingCode.FORCED_DESPITE_QUORUM);
+    public Optional<List<String>> requestedChoice() {
+        if (latestRound == null) {
+            return Optional.empty();
+        }
+        Situation situation =
+                latestRound.world().transientState().quarantine().state().situation();
+        return QuarantineFindings.of(latestRound.world()).stream()
+                .filter(Finding::isProblem)
+                .findFirst()
+                .map(finding -> Stream.concat(
+                                Stream.of(host.name),
+                                situation.hosts().stream().filter(_ -> finding.code() == FindingCode.SWARM_DIVERGED))
+                        .toList());
+    }
+
+    @Override
+    public void keep(String hostName) {
+        try {
+            host.trace("ran holdfast heal keep " + hostName + ": "
+                    + reconciler.keepRequests().keep(Optional.of(hostName)));
+        } catch (KeepRequests.RefusedException e) {
+            host.trace("could not run holdfast heal keep " + hostName + ": " + e.getMessage());
+        }
     }
 
     @Override
     public void onRoundCompleted(Round round) {
+        if (simulation.isTracing()) {
+            QuarantineState state = round.world().transientState().quarantine().state();
+            String text = state.situation().kind() + " "
+                    + state.quarantine().forks().stream()
+                            .map(fork -> (fork.released() ? "released " : "")
+                                    + (fork.contested() ? "contested " : "")
+                                    + fork.managers().stream()
+                                            .map(manager -> manager.id() + "=" + manager.status())
+                                            .toList())
+                            .toList()
+                    + state.quarantine()
+                            .decision()
+                            .map(decision -> " leavers " + new TreeSet<>(decision.leavers()))
+                            .orElse("");
+            if (!text.equals(tracedQuarantine)) {
+                host.trace("quarantine: " + text);
+                tracedQuarantine = text;
+            }
+        }
         latestRound = round;
         cachedReport = null;
     }
@@ -320,19 +367,44 @@ final class SimulatedAgent implements AgentUnderTest, Peers, ManagerProbe, HealL
             return ProbeOutcome.ANSWERS;
         }
         // A host behind a firewall still answers ARP, so the real probe can distinguish it from a dead host.
-        return simulation.isBehindFirewall(host, simulation.host(endpoint)) ? ProbeOutcome.HIDDEN : ProbeOutcome.SILENT;
+        SimulatedHost target = simulation.host(endpoint);
+        boolean isQuarantined = host.reaches(target) && !host.reachesSwarmPortOf(target) && !target.isPaused();
+        return isQuarantined || simulation.isBehindFirewall(host, target) ? ProbeOutcome.HIDDEN : ProbeOutcome.SILENT;
+    }
+
+    @Override
+    public PortOutcome probeSwarmPort(Endpoint manager) {
+        SimulatedHost target = simulation.host(manager);
+        if (!isAnswered(manager)) {
+            // A connection attempt is answered as soon as the host is up.
+            process.delay(SWARM_PORT_TIMEOUT_MILLIS);
+            if (!isAnswered(manager)) {
+                return PortOutcome.SILENT;
+            }
+        }
+        // The simulated daemon starts together with its host, whereas a real one follows the network by some seconds.
+        boolean isBooting = target.uptime().compareTo(BOOT_TIME) < 0;
+        return target.docker.isActiveManager() && !isBooting ? PortOutcome.OPEN : PortOutcome.REFUSED;
+    }
+
+    /** Returns whether a connection to the endpoint is accepted or refused, as opposed to timing out. */
+    private boolean isAnswered(Endpoint endpoint) {
+        SimulatedHost target = simulation.host(endpoint);
+        boolean isFiltered = endpoint.port() == Endpoint.GOSSIP_PORT
+                ? target.has(Fault.Kind.GOSSIP_PORT_BLOCKED) || host.has(Fault.Kind.GOSSIP_PORT_BLOCKED)
+                : endpoint.port() == Endpoint.SWARM_PORT && !host.reachesSwarmPortOf(target);
+        return host.reaches(target)
+                && !target.has(Fault.Kind.POWER_OFF)
+                && !target.isPaused()
+                && !host.has(Fault.Kind.OVERLOAD)
+                && !isFiltered;
     }
 
     @Override
     public boolean isPortOpen(Endpoint endpoint) {
         process.delayBriefly();
         SimulatedHost target = simulation.host(endpoint);
-        if (!host.reaches(target)
-                || target.has(Fault.Kind.POWER_OFF)
-                || target.isPaused()
-                || host.has(Fault.Kind.OVERLOAD)
-                || (endpoint.port() == Endpoint.GOSSIP_PORT
-                        && (target.has(Fault.Kind.GOSSIP_PORT_BLOCKED) || host.has(Fault.Kind.GOSSIP_PORT_BLOCKED)))) {
+        if (!isAnswered(endpoint)) {
             process.delay(PROBE_TIMEOUT_MILLIS);
             return false;
         }

@@ -267,7 +267,7 @@ final class SimulatedDocker {
                 host.emitDockerEvent(Query.EventType.NODE);
             }
             if (!replica.services().equals(branch.store.services())
-                    || replica.hasConfig() != branch.store.hasConfig()) {
+                    || !replica.configs().equals(branch.store.configs())) {
                 host.emitDockerEvent(Query.EventType.SERVICE);
             }
             replica = branch.store;

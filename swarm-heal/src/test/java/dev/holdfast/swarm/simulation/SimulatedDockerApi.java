@@ -18,6 +18,7 @@ import dev.holdfast.swarm.core.cluster.DockerReplies;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.ForceRequest;
 import dev.holdfast.swarm.core.cluster.LoadBalancer;
+import dev.holdfast.swarm.core.cluster.LogPosition;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.NetworkAttachment;
 import dev.holdfast.swarm.core.cluster.NodeAddresses;
@@ -36,7 +37,9 @@ import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.plan.Operation;
+import dev.holdfast.swarm.core.quarantine.Quarantine;
 import dev.holdfast.swarm.docker.TaskTimestamps;
+import dev.holdfast.swarm.host.StateDirectory;
 import dev.holdfast.swarm.loop.DataWatchdog;
 import dev.holdfast.swarm.simulation.OperationChecker.Change;
 import java.time.Instant;
@@ -64,9 +67,6 @@ import java.util.stream.Stream;
 final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdministration, HostGateway {
 
     private static final JoinTokens TOKENS = new JoinTokens(new Secret("worker"), new Secret("manager"));
-
-    /** The Swarm config that the operator creates in {@link Fault.Kind#CONFIG}. */
-    private static final String CONFIG_NAME = "settings";
 
     private static final int ATTACH_TIMEOUT_SECONDS = 20;
     private static final ApiReply<String> ATTACH_FAILED = new ApiReply.Refused<>(500, "attaching to network failed");
@@ -353,9 +353,9 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
     }
 
     @Override
-    public Optional<Long> readLastLogIndex() {
+    public Optional<LogPosition> readLogEnd(String savedDataRoot) {
         // An object's version in Docker is one less than the index of the Raft entry that wrote the object.
-        return Optional.ofNullable(docker.replica).map(replica -> replica.index() + 1);
+        return Optional.ofNullable(docker.replica).map(replica -> new LogPosition(replica.term(), replica.index() + 1));
     }
 
     // ---- Services and containers
@@ -648,7 +648,7 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
                 SimulatedHost managerHost = simulation.host(manager);
                 if (docker.isRunning()
                         && !docker.isInSwarm()
-                        && host.reaches(managerHost)
+                        && host.exchangesRaftWith(managerHost)
                         && simulation.raft.canCommit(managerHost.docker)) {
                     return joinThrough(managerHost.docker, request);
                 }
@@ -680,13 +680,15 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
     public ApiReply<SwarmInventory> readInventory() {
         return callLeader(store -> {
             List<SwarmInventory.Item> items = new ArrayList<>();
-            store.services()
-                    .forEach(service -> items.add(new SwarmInventory.Item("service", service.id(), service.id(), "")));
-            if (store.hasConfig()) {
-                items.add(new SwarmInventory.Item("config", CONFIG_NAME, CONFIG_NAME, ""));
-            }
+            store.services().forEach(service -> items.add(toItem("service", service.id())));
+            store.configs().forEach(config -> items.add(toItem("config", config)));
             return new SwarmInventory(items);
         });
+    }
+
+    private static SwarmInventory.Item toItem(String kind, String name) {
+        return new SwarmInventory.Item(
+                kind, name, name, StateDirectory.checksum(name).substring(0, 16));
     }
 
     @Override
@@ -826,5 +828,28 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
             docker.staleLinks.remove(index);
             return DONE;
         });
+    }
+
+    @Override
+    public Optional<String> block(Quarantine.Block block) {
+        Optional<String> obstacle = findBlockingObstacle();
+        if (obstacle.isEmpty() && host.blockedAddresses.add(block.address())) {
+            host.trace("blocks " + block.address());
+        }
+        return obstacle;
+    }
+
+    @Override
+    public Optional<String> unblock(Quarantine.Block block) {
+        if (host.blockedAddresses.remove(block.address())) {
+            host.trace("unblocks " + block.address());
+            simulation.recordActivity();
+        }
+        return Optional.empty();
+    }
+
+    @Override
+    public Optional<String> findBlockingObstacle() {
+        return Optional.of("Operation not supported").filter(_ -> host.has(Fault.Kind.NO_ROUTING_RULES));
     }
 }

@@ -3,11 +3,13 @@ package dev.holdfast.swarm.simulation;
 import dev.holdfast.swarm.InMemoryStateDirectory;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.Query;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumSet;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.random.RandomGenerator;
@@ -40,6 +42,9 @@ final class SimulatedHost {
     final RandomGenerator random;
     final SimulatedDocker docker;
     final InMemoryStateDirectory files = new InMemoryStateDirectory();
+
+    /** The addresses that a routing rule blocks from this host's Swarm port. */
+    final Set<String> blockedAddresses = new HashSet<>();
 
     /** Null while no agent runs. */
     @Nullable
@@ -149,6 +154,16 @@ final class SimulatedHost {
         return simulation.networks.canConnect(simulation.scenario.swarmNetwork(), id, other.id);
     }
 
+    /** Returns whether this host can connect to the other host's Swarm port, as far as the network and routing go. */
+    boolean reachesSwarmPortOf(SimulatedHost other) {
+        return reaches(other) && !other.blockedAddresses.contains(address);
+    }
+
+    /** Returns whether each of the two hosts can connect to the other's Swarm port, as Raft requires. */
+    boolean exchangesRaftWith(SimulatedHost other) {
+        return reachesSwarmPortOf(other) && !blockedAddresses.contains(other.address);
+    }
+
     /** Returns whether the host may be isolated: it reaches no witness, such as the gateway, on the Swarm's network. */
     boolean lacksWitness() {
         int witnessNetwork = simulation.scenario.effectiveWitnessNetwork();
@@ -173,8 +188,14 @@ final class SimulatedHost {
             pausedUntil = 0;
             watchdogs.forEach(AgentProcess::kill);
             watchdogs.clear();
+            blockedAddresses.clear();
         } else if (wasOff) {
             bootedAt = simulation.time.now();
+            // The package restores the blocks before Docker starts.
+            files.read("quarantine.blocks")
+                    .ifPresent(content -> new String(content, StandardCharsets.UTF_8)
+                            .lines()
+                            .forEach(line -> blockedAddresses.add(line.substring(0, line.indexOf(' ')))));
         }
         docker.applyFaults();
         startOrStopAgent();

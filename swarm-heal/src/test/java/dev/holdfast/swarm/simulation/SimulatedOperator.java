@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.simulation;
 
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -8,7 +9,11 @@ import java.util.Optional;
  * operator would not run it. A {@link RaftBranch} is the Raft group to which a daemon belongs.
  */
 final class SimulatedOperator {
+    /** One choice for each side that can exist at the end, and a spare one for a choice that a crash has interrupted. */
+    private static final int MAX_CHOICES = 4;
+
     private final Simulation simulation;
+    private int choices;
 
     SimulatedOperator(Simulation simulation) {
         this.simulation = simulation;
@@ -17,7 +22,10 @@ final class SimulatedOperator {
     /** Runs {@code docker config create}. */
     void createConfig(SimulatedDocker docker) {
         if (simulation.raft.canCommit(docker)) {
-            docker.branch.store = docker.branch.store.withConfig();
+            String name = simulation.newId("config");
+            docker.branch.store = docker.branch.store.withConfig(name);
+            simulation.changeChecker.onAcknowledged(name, docker.branch);
+            docker.host.trace("creates " + name);
         }
     }
 
@@ -109,5 +117,24 @@ final class SimulatedOperator {
             docker.containers.forEach(task -> simulation.tasksStoppedByOperator.add(task.id()));
             docker.force(simulation.randomMillis(1000, 9000), /* succeeds= */ true, /* byAgent= */ false);
         }
+    }
+
+    /** Runs {@code holdfast heal keep} for one side, if an agent asks for a choice. Returns whether one did. */
+    boolean chooseSide() {
+        for (SimulatedHost host : simulation.hosts) {
+            Optional<List<String>> sides =
+                    host.isAgentRunning() ? host.process.agent.requestedChoice() : Optional.empty();
+            if (sides.isPresent() && choices < MAX_CHOICES) {
+                choices++;
+                String kept =
+                        sides.get().get(simulation.random.nextInt(sides.get().size()));
+                simulation.changeChecker.onChoice(host, simulation.hostNamed(kept));
+                simulation.recordActivity();
+                AgentUnderTest agent = host.process.agent;
+                host.process.start(() -> agent.keep(kept));
+                return true;
+            }
+        }
+        return false;
     }
 }

@@ -12,7 +12,7 @@ import java.util.Set;
  * changes. The timings follow real Docker. This class holds the logic; the state is in the fields of each
  * {@link RaftBranch} (a Raft group) and each {@link SimulatedDocker} (a daemon).
  *
- * <p>A forced recovery forks a new {@link RaftBranch}. A manager of an older branch that reaches the new leader is
+ * <p>A forced recovery forks a new {@link RaftBranch}. A manager of an older branch that reaches one of its members is
  * evicted from Raft, and later promoted to a manager of the new branch. Times are in milliseconds. An {@code int} whose
  * name ends in "Set" is a {@link Bits} set of hosts, so {@code &} intersects.
  *
@@ -94,6 +94,9 @@ final class SimulatedRaft {
         }
         branches.forEach(branch -> updateLeader(branch, now));
         for (SimulatedDocker docker : simulation.daemons) {
+            if (!docker.isRunning()) {
+                docker.branch.interruptedAt = now;
+            }
             advanceEviction(docker, now);
             if (docker.forwardsUntil.isPresent()) {
                 advanceForwarding(docker, now);
@@ -118,8 +121,20 @@ final class SimulatedRaft {
 
     /** Returns the hosts to which the host has a working connection, including the host itself. */
     int connectedHostSet(SimulatedHost host) {
-        return simulation.networks.reachableFrom(simulation.scenario.swarmNetwork(), host.id)
-                & ~stalls.stalledFrom(host);
+        return unblockedHostSet(host) & ~stalls.stalledFrom(host);
+    }
+
+    /** Returns the hosts with which neither the network nor a quarantine keeps the host from exchanging Raft messages. */
+    private int unblockedHostSet(SimulatedHost host) {
+        int hostSet = simulation.networks.reachableFrom(simulation.scenario.swarmNetwork(), host.id);
+        for (SimulatedHost other : simulation.hosts) {
+            if (other != host
+                    && (host.blockedAddresses.contains(other.address)
+                            || other.blockedAddresses.contains(host.address))) {
+                hostSet = Bits.without(hostSet, other.id);
+            }
+        }
+        return hostSet;
     }
 
     /** Keeps a leader that still reaches a quorum. Otherwise deposes the leader, and advances the election. */
@@ -156,6 +171,7 @@ final class SimulatedRaft {
     /** Installs a leader, which marks the nodes as unknown and gives them half a minute to send a heartbeat. */
     private void elect(RaftBranch branch, SimulatedDocker leader) {
         branch.leader = leader;
+        branch.store = branch.store.withNextTerm();
         // A new leader does not know which replacement tasks were waiting for an old task to end.
         branch.taskPredecessors.clear();
         branch.strandedTasks.clear();
@@ -263,7 +279,7 @@ final class SimulatedRaft {
             if (!Bits.contains(voterSet, id)) {
                 continue;
             }
-            int reachedSet = voterSet & simulation.networks.reachableFrom(simulation.scenario.swarmNetwork(), id);
+            int reachedSet = voterSet & unblockedHostSet(simulation.host(id));
             if (Bits.count(reachedSet) >= quorumSize && Bits.count(reachedSet) > Bits.count(largestSet)) {
                 largestSet = reachedSet;
             }
@@ -316,13 +332,18 @@ final class SimulatedRaft {
         docker.hasSession = docker.hasLeader();
     }
 
-    /** Returns a branch that descends from the daemon's branch, and whose leader the daemon reaches. */
+    /**
+     * Returns a branch that descends from the daemon's branch, if the daemon can send a Raft message to a member of that
+     * branch which it still counts as a member of its own. That member replies that the daemon has been removed.
+     */
     private Optional<RaftBranch> findReachableFork(SimulatedDocker docker) {
-        for (RaftBranch branch : branches) {
-            if (branch.leader != null
-                    && docker.host.reaches(branch.leader.host)
-                    && branch.descendsFrom(docker.branch)) {
-                return Optional.of(branch);
+        for (SimulatedDocker other : simulation.daemons) {
+            if (other.hasLeader()
+                    && other.forwardsUntil.isEmpty()
+                    && other.branch.descendsFrom(docker.branch)
+                    && docker.host.reachesSwarmPortOf(other.host)
+                    && docker.replica.nodes().stream().anyMatch(node -> node.member() && node.host() == other.host)) {
+                return Optional.of(other.branch);
             }
         }
         return Optional.empty();
@@ -363,7 +384,7 @@ final class SimulatedRaft {
         Optional<RaftBranch> found = Optional.empty();
         for (SimulatedDocker manager : simulation.daemons) {
             if (manager.hasLeader()
-                    && worker.host.reaches(manager.host)
+                    && worker.host.reachesSwarmPortOf(manager.host)
                     && worker.findNodeIn(manager.branch).isPresent()) {
                 found = Optional.of(manager.branch);
                 if (manager.branch == worker.branch) {
@@ -395,7 +416,7 @@ final class SimulatedRaft {
         SimulatedDocker docker = node.host().docker;
         boolean awaitsPromotion =
                 node.manager() && docker.replica == null && !docker.stuckOutsideRaft && now >= docker.promotionDueAt;
-        if (awaitsPromotion && hasSession(branch, node) && docker.host.reaches(branch.leader.host)) {
+        if (awaitsPromotion && hasSession(branch, node) && docker.host.exchangesRaftWith(branch.leader.host)) {
             branch.store = branch.store.with(node.withMember(true));
             branch.reachableMemberSet |= Bits.of(docker.host.id);
             docker.replica = branch.store;

@@ -48,6 +48,9 @@ final class Simulation implements AutoCloseable {
     /** How long a busy agent may prolong a run in which no invariant is violated. */
     private static final long MAX_BUSY_TIME = 5 * 60_000;
 
+    /** How long a cluster is inactive before the operator follows an alert that asks for a choice. */
+    private static final long OPERATOR_RESPONSE_TIME = 120_000;
+
     private static final long SETTLE_CHECK_INTERVAL = 5000;
     private static final long MIN_RUN_TIME = 30_000;
 
@@ -66,6 +69,7 @@ final class Simulation implements AutoCloseable {
     final ForceChecker forceChecker;
     final OperationChecker operationChecker;
     final DataChecker dataChecker;
+    final ChangeChecker changeChecker = new ChangeChecker(this);
     final EndStateChecker endStateChecker;
 
     /** The number of reconciliation rounds that all agents have run. */
@@ -163,6 +167,10 @@ final class Simulation implements AutoCloseable {
             return true;
         }
         allFaultsEnded = activeFaults.isEmpty();
+        if (allFaultsEnded && time.now() - lastActivityAt >= OPERATOR_RESPONSE_TIME && operator.chooseSide()) {
+            lastFaultChangeAt = time.now();
+            return true;
+        }
         Progress progress = assessProgress();
         if (progress == Progress.AWAITING_REPAIR) {
             extendWaitIfRateLimited();
@@ -368,6 +376,7 @@ final class Simulation implements AutoCloseable {
         vrrp.tick();
         forceChecker.tick();
         dataChecker.tick();
+        changeChecker.tick();
         endStateChecker.tick();
         for (SimulatedHost host : hosts) {
             if (host.isAgentRunning()) {

@@ -52,7 +52,7 @@ record Violation(Kind kind, String text, Optional<Exemption> exemption) {
         SERVICE_DOWN,
         /** A node's overlay network does not work. */
         OVERLAY_BROKEN,
-        /** A forced recovery has dropped an operator's change. */
+        /** An acknowledged change was discarded without an operator's choice. */
         CHANGE_DROPPED,
         /** The agent threw an exception or deadlocked. */
         EXCEPTION

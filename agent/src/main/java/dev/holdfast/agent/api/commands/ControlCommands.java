@@ -87,6 +87,14 @@ public final class ControlCommands {
                 "heal-preview",
                 _ -> HealNow.Preview.of(swarm.requireReconciler().healRequests().preview()));
         commands.put("heal-now", _ -> HealNow.Outcome.heal(swarm.requireReconciler()));
+        commands.put(
+                "heal-keep",
+                Handler.of(
+                        HealKeep.Request.class,
+                        request -> HealKeep.handle(
+                                request,
+                                config.get().node(),
+                                swarm.requireReconciler().keepRequests())));
         commands.putAll(new PinHandler(swarm).handlers());
         commands.put("status", _ -> requireStatus(statusService.localReport()));
         commands.put(

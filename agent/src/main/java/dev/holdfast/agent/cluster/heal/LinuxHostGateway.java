@@ -9,9 +9,11 @@ import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.OverlayOutcome;
+import dev.holdfast.swarm.core.quarantine.Quarantine;
 import dev.holdfast.swarm.docker.DockerConnection;
 import dev.holdfast.swarm.docker.HostCommand;
 import dev.holdfast.swarm.docker.OwnContainer;
+import dev.holdfast.swarm.host.LocalAddresses;
 import dev.holdfast.swarm.probe.HalfOpenSocket;
 import dev.holdfast.vrrp.engine.ffi.SystemCallException;
 import dev.holdfast.vrrp.engine.netlink.NetlinkClient;
@@ -36,7 +38,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Performs the self-healing operations that go to the operating system instead of Docker's API: restarting the Docker
- * daemon, resetting stalled TCP connections, removing network links, and starting the {@link DataWatchdogProcess}.
+ * daemon, resetting stalled TCP connections, removing network links, blocking old managers, and starting the {@link DataWatchdogProcess}.
  * It also answers the queries that Docker cannot: about stalled connections, links that are down, and whether published
  * ports and the overlay network work, and it runs the fence check.
  */
@@ -54,6 +56,7 @@ public final class LinuxHostGateway implements HostGateway {
     private static final Duration LOCAL_TIMEOUT = Duration.ofMillis(100);
 
     private final URI dockerHost;
+    private final PortBlocker portBlocker = new PortBlocker(LocalAddresses.ofThisHost());
     private final BiFunction<String, String, OverlayOutcome> overlayProbe;
     private @Nullable DataWatchdogProcess watchdog;
 
@@ -202,5 +205,20 @@ public final class LinuxHostGateway implements HostGateway {
                     ? new ApiReply.Ok<>("deleted")
                     : new ApiReply.Failed<>(ConnectionFault.NO_ANSWER, kernel.describe(result));
         });
+    }
+
+    @Override
+    public Optional<String> block(Quarantine.Block block) {
+        return portBlocker.block(block);
+    }
+
+    @Override
+    public Optional<String> unblock(Quarantine.Block block) {
+        return portBlocker.unblock(block);
+    }
+
+    @Override
+    public Optional<String> findBlockingObstacle() {
+        return portBlocker.findObstacle();
     }
 }

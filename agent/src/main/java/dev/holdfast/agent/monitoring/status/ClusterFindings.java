@@ -320,6 +320,12 @@ public final class ClusterFindings {
 
     /** Reports a split-brain, in which several nodes each consider themselves the leader. */
     private void checkLeaders() {
+        // A quarantine keeps two leaders apart on purpose, and reports by itself if it needs a person.
+        if (agents.stream()
+                .anyMatch(
+                        agent -> agent.swarm().flatMap(SwarmReport::quarantine).isPresent())) {
+            return;
+        }
         // Maps each cluster ID to the nodes that claim to lead it, as node ID and agent name.
         Map<String, Map<String, String>> byCluster = new TreeMap<>();
         for (Agent agent : agents) {

@@ -47,6 +47,7 @@ import java.util.stream.Stream;
  * @param lastForce the latest forced recovery by Holdfast on this host, including those before a restart
  * @param witnesses the latest probe result of each witness
  * @param recovery the progress of this host's current or recent quorum recovery
+ * @param quarantine present while this host keeps old managers away from the Swarm, or is joining their side
  * @param repairs the current decisions of all other rules, such as rejoining the Swarm or restarting Docker
  * @param refusals how often the reconciler has refused to act since the agent started, by the label of the reason
  * @param services the state of the services, if this host can assess it
@@ -61,6 +62,7 @@ public record SwarmReport(
         Optional<LastForce> lastForce,
         List<WitnessProbe> witnesses,
         Optional<RecoveryProgress> recovery,
+        @JsonInclude(NON_ABSENT) Optional<QuarantineReport> quarantine,
         List<Repair> repairs,
         Map<String, Long> refusals,
         @JsonInclude(NON_ABSENT) Optional<ServicesReport> services,
@@ -173,6 +175,7 @@ public record SwarmReport(
                 lastForce,
                 witnesses,
                 round.recovery(),
+                QuarantineReport.of(world),
                 repairs,
                 refusals.keySet().stream().collect(Collectors.toMap(Reason::label, refusals::get)),
                 services,

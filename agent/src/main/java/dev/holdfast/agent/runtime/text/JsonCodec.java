@@ -31,6 +31,7 @@ import dev.holdfast.config.TrackerKind;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
+import dev.holdfast.swarm.core.quarantine.Situation;
 import dev.holdfast.swarm.core.reason.LabeledEnum;
 import dev.holdfast.swarm.core.recovery.Recovery;
 import dev.holdfast.swarm.core.recovery.RecoveryProgress;
@@ -76,6 +77,7 @@ public final class JsonCodec {
                     TrackerKind.CHECK,
                     RiseFall.State.UNKNOWN,
                     Recovery.Phase.DONE,
+                    Situation.Kind.WAITING,
                     RecoveryProgress.State.NORMAL))
             .addModule(convert(Instant.class, String.class, Instant::toString, JsonCodec::parseInstant))
             .addModule(convert(IpAddress.class, String.class, IpAddress::toString, IpAddress::parse))

@@ -28,6 +28,7 @@ import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.peer.StateVersion;
 import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.core.quarantine.Quarantine;
 import dev.holdfast.swarm.core.reason.Reason;
 import java.util.Collections;
 import java.util.List;
@@ -252,13 +253,13 @@ class PeerCodecTest {
                 .collect(Collectors.toSet());
         var containers = new Heartbeat.Containers(
                 Optional.of(services.keySet()), Optional.of(services), shared, services.keySet());
-        var superseded = new ForceReport.Superseded(name, true, Long.MAX_VALUE);
+
         var healing = new Heartbeat.Healing(
                 RecoveryPolicy.GUARDED,
                 Optional.of(Action.FORCE),
                 Optional.of(Reason.AUTOLOCK),
                 Optional.of(new ForeignForce(name, 1)),
-                new ForceReport(Optional.of(1), /* recovering= */ false, Optional.of(superseded)),
+                new ForceReport(Optional.of(1), /* recovering= */ false, Optional.of(Quarantine.Phase.WATCHING)),
                 Set.of(),
                 /* needsRestart= */ false);
         return new Heartbeat(

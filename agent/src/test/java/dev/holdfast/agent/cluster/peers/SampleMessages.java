@@ -24,6 +24,7 @@ import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.peer.SettingKey;
 import dev.holdfast.swarm.core.peer.StateVersion;
 import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.core.quarantine.Quarantine;
 import dev.holdfast.swarm.core.reason.Reason;
 import java.util.List;
 import java.util.Map;
@@ -63,6 +64,7 @@ final class SampleMessages {
                 new PeerRequest.Reach(MANAGER),
                 new PeerRequest.Standing("node-1"),
                 new PeerRequest.Readmit("node-1", "proof"),
+                new PeerRequest.Attest(42, "proof"),
                 new PeerRequest.Inventory(),
                 new PeerRequest.Heal(),
                 new PeerRequest.TasksEnd(List.of("task-id")),
@@ -86,6 +88,7 @@ final class SampleMessages {
                 new PeerReply.Standing(
                         Optional.of("cluster-id"), new NodeStatus(NodeStatus.Kind.WORKER, /* demoted= */ true)),
                 new PeerReply.Admitted(/* asManager= */ true, List.of(MANAGER), "proof"),
+                new PeerReply.Attested(new PeerReply.Document("{}"), "proof"),
                 new PeerReply.Inventory(Optional.of("cluster-id"), new SwarmInventory(List.of(service))),
                 new PeerReply.Done("detail"),
                 new PeerReply.Refused("not-a-manager", "detail"),
@@ -120,14 +123,16 @@ final class SampleMessages {
     }
 
     private static Heartbeat.Healing healing() {
-        var superseded = new ForceReport.Superseded("cube03", /* quorumHadLeader= */ true, EPOCH_SECOND);
+
         return new Heartbeat.Healing(
                 RecoveryPolicy.MANUAL,
                 Optional.of(Action.FORCE),
                 Optional.of(Reason.AUTOLOCK),
                 Optional.of(new ForeignForce("cube02", EPOCH_SECOND)),
                 new ForceReport(
-                        /* secondsSinceForce= */ Optional.of(60), /* recovering= */ true, Optional.of(superseded)),
+                        /* secondsSinceForce= */ Optional.of(60),
+                        /* recovering= */ true,
+                        Optional.of(Quarantine.Phase.ACTIVE)),
                 Set.of("node-2"),
                 /* needsRestart= */ true);
     }

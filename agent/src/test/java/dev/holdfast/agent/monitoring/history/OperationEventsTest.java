@@ -105,8 +105,6 @@ class OperationEventsTest {
                         tasks,
                         empty.nodeRoles(),
                         empty.loadBalancerGossip(),
-                        empty.lostManagers(),
-                        empty.partition(),
                         empty.proxies()));
     }
 

@@ -21,6 +21,7 @@ import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.peer.SettingKey;
 import dev.holdfast.swarm.core.peer.StateVersion;
 import dev.holdfast.swarm.core.plan.Result;
+import dev.holdfast.swarm.core.quarantine.Situation;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.recovery.Recovery;
 import dev.holdfast.swarm.core.recovery.RecoveryProgress;
@@ -188,6 +189,8 @@ final class SampleReports {
                         RecoveryProgress.State.BLOCKED,
                         Optional.of("a detail"),
                         List.of(Recovery.Phase.SNAPSHOT))),
+                Optional.of(new QuarantineReport(
+                        Situation.Kind.DIVERGED, List.of("cube02"), List.of("secret password"), List.of("db"))),
                 List.of(new SwarmReport.Repair("rejoin", plan("would-leave"))),
                 Map.of("witness-unreachable", 3L),
                 Optional.of(services()),

@@ -14,11 +14,11 @@ import java.util.stream.Stream;
 public record SwarmInventory(List<Item> items) {
 
     /**
-     * One object, which has the same ID on both sides of a split-brain.
+     * One object. It has the same ID on both sides of a split-brain, unless each side has created it.
      *
      * @param kind {@code service}, {@code secret}, {@code config}, {@code network}, {@code node} or {@code swarm}
      * @param name the name that the user chose
-     * @param fingerprint a hash of the object's spec
+     * @param fingerprint a hash of the object's spec, as up to 16 hexadecimal digits
      */
     public record Item(String kind, String id, String name, String fingerprint) {
 

@@ -73,6 +73,8 @@ public final class Advice {
                         "Set swarm.advertise-address to a fixed IP address of the host, and run sudo holdfast reload";
                     case STATE_NOT_SAVED ->
                         "Free some disk space, or make the state directory (/var/lib/holdfast by default) writable.";
+                    case CANNOT_QUARANTINE ->
+                        "The quarantine needs Linux 4.17 or later with policy routing, and the NET_ADMIN capability. Until the host has both, a lost quorum has to be recovered from another manager, or with sudo holdfast heal now";
                     case AUTOLOCK ->
                         "Holdfast cannot recover a Swarm that uses autolock. If you accept an unencrypted key on the managers' disks, disable it while the Swarm has a leader with sudo docker swarm update --autolock=false";
                     default -> null;
@@ -98,6 +100,8 @@ public final class Advice {
                     case PEER_CHANNEL_MISSING ->
                         "Run sudo holdfast token on one host, and then sudo holdfast join ADDRESS on each of the others.";
                     case CLOCK_WRONG -> "Run sudo timedatectl set-ntp true on all hosts.";
+                    case YIELD_NOT_RECORDED ->
+                        "Start Holdfast on that manager, and check that its state directory is writable.";
                     case LIVE_RESTORE ->
                         "Set \"live-restore\": false in /etc/docker/daemon.json, and run sudo systemctl reload docker.";
                     case OBJECTS_WOULD_BE_LOST, SPLIT_BRAIN_HAS_QUORUM, SPLIT_BRAIN_TIED ->

@@ -57,6 +57,23 @@ public enum FindingCode implements LabeledEnum {
             step: On the cloned host only, stop Holdfast, change the hostname, delete /var/lib/holdfast, and run sudo holdfast join --force with the IP address of another host.
             """),
 
+    /** After a forced recovery, the Swarm exists twice, and a person has to choose the copy to keep. */
+    SWARM_DIVERGED(
+            error().is(NEEDS_PERSON, ENDANGERS_DATA, DISTORTS_EFFECTS, LISTED_FIRST)
+                    .delay(Delay.SHORT)
+                    .evidence(Evidence.REPORTER),
+            """
+            title: The Swarm has one state on {host} and another on {hosts|and}
+            detail: {host} has recovered the Swarm without {hosts|and}. Holdfast keeps both states, and nothing has been discarded.
+            detail if newerLog: {hosts|and} {hosts|has/have} a newer Raft log, but no leader that could list what was changed.
+            detail if differences: The two sides differ in {differences|and}.
+            detail if splitServices: {splitServices|and} {splitServices|runs/run} on a different host on each side, so each side has its own copy of the data.
+            detail if obstacle: Holdfast does not merge the two sides by itself: {obstacle}.
+            step: Do not deploy or change anything until you have chosen a side. Then repeat the changes that only the other side had.
+            step: sudo holdfast heal keep {otherHost}   # keeps the state of {hosts|and}
+            step: sudo holdfast heal keep {host}   # or this, which keeps the state of {host}
+            """),
+
     /** Two managers each claim to be the leader of the same Swarm (split-brain). */
     TWO_LEADERS(
             error().is(CONFLICT, DISTORTS_EFFECTS, NEEDS_PERSON, ENDANGERS_DATA).evidence(Evidence.LEADER), """
@@ -76,7 +93,7 @@ public enum FindingCode implements LabeledEnum {
                     .delay(Delay.LONG)
                     .evidence(Evidence.HOST_RETURN)
                     .causedBy(SAME_SUBJECT, DUPLICATE_NAME)
-                    .causedBy(ALWAYS, TWO_LEADERS),
+                    .causedBy(ALWAYS, SWARM_DIVERGED, TWO_LEADERS),
             """
             title: {subject} is down
             detail: The host is off or isolated, Holdfast is not running on it, or a firewall blocks the agent's port (TCP 9652 by default).
@@ -206,7 +223,7 @@ public enum FindingCode implements LabeledEnum {
             error().is(NEEDS_PERSON, EXPECTED_IN_RECOVERY, EXPECTED_IN_MAINTENANCE)
                     .evidence(Evidence.DOCKER)
                     .causedBy(SAME_SUBJECT, SWARM_NODE_UNHEALTHY)
-                    .causedBy(ALWAYS, TWO_LEADERS),
+                    .causedBy(ALWAYS, SWARM_DIVERGED, TWO_LEADERS),
             """
             title: Docker is not responding on {subject}
             detail: {subject} cannot run Swarm tasks until Docker is back.
@@ -230,7 +247,7 @@ public enum FindingCode implements LabeledEnum {
                     .delay(Delay.NONE_WITHOUT_MAJORITY)
                     .evidence(Evidence.LEADER)
                     .causedBy(SAME_SUBJECT, SWARM_NODE_UNHEALTHY)
-                    .causedBy(ALWAYS, TWO_LEADERS)
+                    .causedBy(ALWAYS, SWARM_DIVERGED, TWO_LEADERS)
                     .causedBy(SAME_SUBJECT, HOST_UNREACHABLE, DOCKER_DOWN, DIFFERENT_SWARM),
             """
             title: The Swarm has no leader
@@ -398,28 +415,37 @@ public enum FindingCode implements LabeledEnum {
             summary: Once all managers are back, pin your stateful services, check with sudo holdfast doctor that Docker would start again, and run sudo systemctl restart docker on {subject}. This stops its containers.
             """),
 
-    /** A manager across a network partition may force a new cluster, which would discard changes made on this side. */
-    SPLIT_BRAIN_RISK(warning().causedBy(ALWAYS, TWO_LEADERS), """
-            title: A network partition may lead to a split-brain
-            detail: The Swarm still has a quorum, but has lost contact with both the witness and {managers}.
-            detail: If a new cluster is forced on the other side, changes made on this side may be discarded.
-            step: Repair the network before you deploy or change anything in the Swarm.
+    /** A forced recovery keeps the old managers away from the new cluster until it is known that they have nothing to lose. */
+    MANAGERS_QUARANTINED(note(), """
+            title: {host} has quarantined {hosts|and}
+            detail: {hosts|It/They} cannot join the recovered Swarm until Holdfast has checked that this discards no changes. The check runs by itself when {hosts|it is/they are} reachable again.
+
+            when merging:
+            title: The two sides of the Swarm are being merged
+            detail: The managers of one side are leaving it and joining the other. Do not deploy or change anything until they have.
             """),
 
-    /** A manager forced a new cluster although the other managers had kept a quorum without it (split-brain). */
-    FORCED_DESPITE_QUORUM(warning(), """
-            title if quorumHadLeader: The Swarm had a split-brain
-            title: The Swarm was recovered from an outdated state
-            detail if quorumHadLeader: {forcedBy} forced a new cluster while the other managers still had a leader.
-            detail unless quorumHadLeader: {forcedBy} forced a new cluster after the other managers had kept working without it.
-            detail: Docker has discarded any changes that were made on their side while {forcedBy} was unreachable. This warning expires after a day.
-            step: holdfast history   # on {host}, to see when {forcedBy} became unreachable
-            step: sudo docker service ls; sudo docker secret ls; sudo docker config ls   # on a manager, to see what is missing or outdated
-            step: Once the status shows no temporary pins, repeat the changes that you made in that time, such as deploys, new secrets and node labels.
+    /** A quarantined manager is reachable again, but Holdfast cannot find out whether it has changes to lose. */
+    QUARANTINE_STUCK(error().is(NEEDS_PERSON).delay(Delay.SHORT).evidence(Evidence.REPORTER), """
+            title: {host} cannot tell whether it is safe to let {hosts|and} back into the Swarm
+            detail unless comparing: The Swarm port is open there, but no agent has proven what state the manager has. It may be running a second copy of the Swarm.
+            detail if comparing: The other side has a leader, but one of the two sides cannot list its services and secrets.
+            step: Start the current version of Holdfast on {hosts|and}, and Holdfast continues by itself.
+            step: To keep the recovered Swarm and discard whatever was changed on the other side, run sudo holdfast heal keep {host}
+
+            when recordLost:
+            title: The quarantine on {host} cannot end by itself
+            detail: Its record was unreadable, so {host} keeps blocking {hosts|and} from its Swarm port.
+            step: To keep the recovered Swarm and discard whatever was changed on the other managers, run sudo holdfast heal keep {host}
+
+            when blockFailure:
+            title: {host} cannot enforce its quarantine
+            detail: Cause: {blockFailure}. If the old managers connect, Docker discards any changes that they have made.
+            step: Give the agent on {host} the NET_ADMIN capability, or keep the old managers disconnected until you have checked their changes.
             """),
 
     /** A person or a script forced a new cluster without Holdfast within the last 24 hours. */
-    FORCED_EXTERNALLY(warning().causedBy(ALWAYS, TWO_LEADERS, FORCED_DESPITE_QUORUM), """
+    FORCED_EXTERNALLY(warning().causedBy(ALWAYS, SWARM_DIVERGED, TWO_LEADERS), """
             title: A new cluster was forced on {subject} without Holdfast
             detail: Someone ran docker swarm init --force-new-cluster (detected at {detectedAt}),
             detail: which can discard recent changes and start stateful services without their data.

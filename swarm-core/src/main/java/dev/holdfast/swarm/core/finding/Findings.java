@@ -37,7 +37,7 @@ public final class Findings {
                 DataFindings::of,
                 _ -> ForceFindings.of(world, host),
                 _ -> ForceFindings.restartPending(world, host),
-                PartitionFindings::of);
+                QuarantineFindings::of);
         for (var check : checks) {
             try {
                 findings.addAll(check.apply(world));

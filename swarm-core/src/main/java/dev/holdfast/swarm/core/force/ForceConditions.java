@@ -19,7 +19,7 @@ import java.util.stream.Collectors;
  * otherwise the first failing condition supplies the plan.
  *
  * <p>The conditions err on the side of waiting: without a quorum the services keep running, but a wrong forced recovery
- * destroys the cluster.
+ * interrupts them and splits the cluster.
  */
 public final class ForceConditions {
 
@@ -28,6 +28,7 @@ public final class ForceConditions {
             new HostIsMaster(),
             new NoManualRepairNeeded(),
             new LeaderLost(),
+            new NotYielding(),
             new NobodySeesLeader(),
             new NotAutolocked(),
             new BackoffElapsed(),
@@ -41,6 +42,7 @@ public final class ForceConditions {
             new OnlyOneMasterHeals(),
             new WitnessesAnswer(),
             new AdvertiseAddressUsable(),
+            new CanQuarantine(),
             new DataStaysWithServices(),
             new WorthTheOutage(),
             new LostManagersAreOff());

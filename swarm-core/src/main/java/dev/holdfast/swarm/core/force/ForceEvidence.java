@@ -59,6 +59,9 @@ public final class ForceEvidence {
         if (hasLeader || world.docker().is(SwarmState.NO_LEADER)) {
             witnessQueries(world).forEach(witness -> requests.add(new PollRequest(witness, interval)));
         }
+        if (!world.docker().is(SwarmState.WORKER)) {
+            CanQuarantine.pollRequest(world).ifPresent(requests::add);
+        }
         if (hasLeader) {
             requests.addAll(probesOfUnprovenDetours(world));
         }

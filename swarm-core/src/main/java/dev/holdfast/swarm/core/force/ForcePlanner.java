@@ -2,9 +2,7 @@ package dev.holdfast.swarm.core.force;
 
 import dev.holdfast.swarm.core.cluster.AdvertiseAddress;
 import dev.holdfast.swarm.core.cluster.DaemonInfo;
-import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.ForceRequest;
-import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.OwnNode;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.data.DataSafety;
@@ -18,9 +16,7 @@ import dev.holdfast.swarm.core.recovery.StoppedTasks;
 import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.World;
 import java.net.InetAddress;
-import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /**
  * Builds the plan for a forced recovery that {@link ForceConditions} has allowed. Besides the request to Docker, the
@@ -36,7 +32,7 @@ final class ForcePlanner {
                 instanceof AdvertiseAddress.Usable(InetAddress address))) {
             throw new IllegalStateException("no condition has checked the advertise address");
         }
-        ForceRequest request = new ForceRequest(address, ownRaftPort(world), world.cluster());
+        ForceRequest request = new ForceRequest(address, world.swarmPort(), world.cluster());
         Optional<String> daemonRunId =
                 world.successfulResult(new Query.InspectDaemon()).flatMap(DaemonInfo::runId);
         boolean hasUnnamedVolumes = world.containers().stream().anyMatch(TaskContainer::hasAnonymousVolume);
@@ -52,16 +48,6 @@ final class ForcePlanner {
         RequiredPolicy requiredPolicy = reason == Reason.OPERATOR_REQUEST ? RequiredPolicy.ANY : RequiredPolicy.GUARDED;
         return new Plan.Act(
                 force, reason, requiredPolicy, evidence + "; the advertise address is " + address.getHostAddress());
-    }
-
-    private static int ownRaftPort(World world) {
-        List<Manager> listedByDocker = world.docker().snapshot().orElseThrow().managers();
-        return Stream.concat(world.managers().stream(), listedByDocker.stream())
-                .filter(manager -> world.isOwnNode(manager.id()))
-                .flatMap(manager -> manager.endpoint().stream())
-                .map(Endpoint::port)
-                .findFirst()
-                .orElse(Endpoint.SWARM_PORT);
     }
 
     /**

@@ -25,7 +25,7 @@ public final class HealBlockers {
     private static final Duration STUCK_TIMEOUT = Duration.ofMinutes(2);
 
     private static final List<ForceCondition> LOCAL_CONDITIONS =
-            List.of(new NotAutolocked(), new AdvertiseAddressUsable(), new WitnessesAnswer());
+            List.of(new NotAutolocked(), new AdvertiseAddressUsable(), new CanQuarantine(), new WitnessesAnswer());
 
     private HealBlockers() {}
 

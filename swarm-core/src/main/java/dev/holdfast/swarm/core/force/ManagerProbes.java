@@ -59,7 +59,8 @@ public final class ManagerProbes {
             // A probe would reach this host's own daemon, whose vote would then count twice.
             return Liveness.SILENT;
         }
-        if (world.transientState().operatorRequest() == OperatorRequest.HEAL && isUnverifiedListener(manager, world)) {
+        if (world.transientState().operatorRequest() == OperatorRequest.HEAL
+                && (isUnverifiedListener(manager, world) || world.quarantine().overrules(manager.id()))) {
             return Liveness.SILENT;
         }
         ProbeHistory.ManagerHistory probes = findProbeHistory(manager, world).orElse(null);

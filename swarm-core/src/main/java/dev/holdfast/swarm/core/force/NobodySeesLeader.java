@@ -26,6 +26,9 @@ final class NobodySeesLeader implements ForceCondition {
         boolean operatorRequested = world.transientState().operatorRequest() == OperatorRequest.HEAL;
         String agentsWithLeader = world.clusterReports(SwarmSnapshot.MAX_AGE).stream()
                 .filter(Heartbeat::seesLeader)
+                // These managers will join this one, because an operator has chosen its state.
+                .filter(report ->
+                        report.nodeId().filter(world.quarantine()::overrules).isEmpty())
                 .map(Heartbeat::agent)
                 .filter(agent -> !operatorRequested || world.isManagerAgent(agent))
                 .distinct()

@@ -10,6 +10,7 @@ import dev.holdfast.swarm.core.data.DataSafety;
 import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.quarantine.Decision;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.time.Timed;
 import dev.holdfast.swarm.core.time.Timestamp;
@@ -118,7 +119,7 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
         boolean byOperator = proposal.reason() == Reason.OPERATOR_REQUEST;
         return switch (check) {
             case GRACE -> checkGracePeriod(proposal, rule, world);
-            case SWITCH -> checkEnabled(proposal, world.config().heal());
+            case SWITCH -> checkEnabled(proposal, world);
             case LIMIT ->
                 byOperator ? Optional.empty() : world.history().checkRateLimit(proposal.operation(), world.now());
             case JOURNAL -> checkJournal(world);
@@ -206,9 +207,12 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
         return Optional.empty();
     }
 
-    private static Optional<Plan> checkEnabled(Plan.Act proposal, HealConfig config) {
+    private static Optional<Plan> checkEnabled(Plan.Act proposal, World world) {
+        boolean chosenByOperator =
+                world.quarantine().decision().filter(Decision::isByOperator).isPresent();
         if (Set.of(Action.LEAVE, Action.JOIN, Action.ABORT_JOIN).contains(proposal.action())
-                && config.rejoin() == HealConfig.RejoinMode.OFF) {
+                && world.config().heal().rejoin() == HealConfig.RejoinMode.OFF
+                && !chosenByOperator) {
             return Optional.of(new Plan.Refuse(Reason.REJOIN_DISABLED, proposal.explanation()));
         }
         return Optional.empty();
@@ -293,13 +297,15 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
                 Reason.WOULD_LOSE_QUORUM, "after " + proposal.action().label() + ": " + remaining.describe()));
     }
 
-    /**
-     * Returns whether the node is leaving the outdated side of a split-brain, whose quorum the operator has allowed to
-     * be sacrificed.
-     */
+    private static boolean isYield(Plan.Act proposal, World world) {
+        return proposal.action() == Action.LEAVE && world.quarantine().isYielding();
+    }
+
+    /** Returns whether the node is leaving a side of a split-brain that is being given up, together with its quorum. */
     private static boolean leavesOutdatedSide(Plan.Act proposal, World world) {
-        return proposal.reason() == Reason.SPLIT_BRAIN_STALE
-                && world.config().heal().rejoin() == HealConfig.RejoinMode.FORCE;
+        return isYield(proposal, world)
+                || (proposal.reason() == Reason.SPLIT_BRAIN_STALE
+                        && world.config().heal().rejoin() == HealConfig.RejoinMode.FORCE);
     }
 
     /**
@@ -332,7 +338,8 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
      * not the later steps; see {@link #checkReadable}.
      */
     private static Optional<Plan> checkTurn(Plan.Act proposal, World world) {
-        if (proposal.action().scope() != Action.Scope.CLUSTER) {
+        // The actions of other hosts cannot harm a side that is being given up, and a delay invites changes to it.
+        if (proposal.action().scope() != Action.Scope.CLUSTER || isYield(proposal, world)) {
             return Optional.empty();
         }
         return contenders(SwarmSnapshot.MAX_AGE, world).stream()

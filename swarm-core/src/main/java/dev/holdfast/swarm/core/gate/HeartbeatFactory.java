@@ -7,16 +7,22 @@ import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.force.HealBlockers;
 import dev.holdfast.swarm.core.peer.AddressReport;
+import dev.holdfast.swarm.core.peer.ForceReport;
 import dev.holdfast.swarm.core.peer.Heartbeat;
+import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.recovery.NodeHolds;
 import dev.holdfast.swarm.core.recovery.Recovery;
 import dev.holdfast.swarm.core.recovery.RejoinGossipRule;
 import dev.holdfast.swarm.core.rules.Rules;
+import dev.holdfast.swarm.core.world.ActionHistory;
 import dev.holdfast.swarm.core.world.LocalFacts;
 import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.World;
+import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** Builds the {@link Heartbeat} that this agent sends to its peers every second. */
 public final class HeartbeatFactory {
@@ -91,12 +97,24 @@ public final class HeartbeatFactory {
                 world.history().announcedAction(world.now()),
                 HealBlockers.findReasonToDelegate(world),
                 world.persistentState().foreignForce(),
-                world.persistentState()
-                        .lostManagers()
-                        .forceReport(world, Recovery.of(world).isPresent()),
+                new ForceReport(
+                        timeSinceOwnForce(world).map(age -> Math.clamp(age.toSeconds(), 0, Integer.MAX_VALUE)),
+                        Recovery.of(world).isPresent(),
+                        Optional.of(world.transientState().quarantine().stored().phase())),
                 NodeHolds.clearedForRestart(world),
                 // needsRestart: ask to be drained only if nothing else keeps this host from restarting Docker.
                 RejoinGossipRule.needsDrain(world) && Gate.isReadyForClearance(Rules.REJOIN_GOSSIP, world));
+    }
+
+    /** Returns the time since the latest forced recovery on this node, whether the agent or an operator ran it. */
+    private static Optional<Duration> timeSinceOwnForce(World world) {
+        Stream<Duration> byAgent = world.history().executed(Action.FORCE).stream()
+                .filter(ActionHistory.Entry::succeeded)
+                .map(entry -> world.now().since(entry.startedAt()));
+        Stream<Duration> byOperator = world.persistentState().foreignForce().stream()
+                .filter(force -> world.ownManager().map(Manager::name).equals(Optional.of(force.host())))
+                .map(force -> Duration.between(force.noticedAt(), world.now().wall()));
+        return Stream.concat(byAgent, byOperator).min(Comparator.naturalOrder());
     }
 
     /** Returns the last snapshot unless it is stale, as it is while Docker hangs. */

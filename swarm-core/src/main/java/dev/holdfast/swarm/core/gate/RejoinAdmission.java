@@ -49,6 +49,9 @@ public sealed interface RejoinAdmission {
         if (!hasFreshLeaderView(world)) {
             return new Refused(Reason.NO_LEADER, Optional.empty());
         }
+        if (world.quarantine().isYielding()) {
+            return new Refused(Reason.YIELDING, Optional.empty());
+        }
         if (!Readmission.mayRejoin(world, nodeId)) {
             return new Refused(Reason.REJOIN_REJECTED, "the node has not dropped out of the Swarm");
         }

@@ -122,7 +122,7 @@ public record Heartbeat(
      *     own cluster-wide actions meanwhile
      * @param blocker the reason, if any, why the agent would be unable to recover a lost quorum
      * @param foreignForce the last known forced recovery that was not performed by an agent
-     * @param forces the agent's own last forced recovery, and any forced recovery that superseded its Raft state
+     * @param forces the agent's own last forced recovery, and its quarantine
      * @param clearedForRestart the IDs of the nodes that this manager has paused or drained for a restart of Docker,
      *     and that may restart now
      * @param needsRestart whether this node is asking to be drained, so that it can restart a Docker daemon that has

@@ -112,6 +112,13 @@ public sealed interface PeerReply {
         }
     }
 
+    /**
+     * The peer's report on its Raft state and its quarantine.
+     *
+     * @param proof an HMAC of the report and the caller's nonce, made with the manager join token
+     */
+    record Attested(Document report, String proof) implements PeerReply {}
+
     /** The user-created objects in the peer's Swarm. */
     record Inventory(Optional<String> clusterId, SwarmInventory inventory) implements PeerReply {}
 

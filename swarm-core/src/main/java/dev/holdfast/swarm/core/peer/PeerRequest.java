@@ -64,6 +64,14 @@ public sealed interface PeerRequest {
      */
     record Readmit(String formerNodeId, String proof) implements PeerRequest {}
 
+    /**
+     * Requests the peer's report on its Raft state and its quarantine. The reply is {@link PeerReply.Attested}.
+     *
+     * @param nonce a random value that the reply's signature covers, so that an old reply cannot be replayed
+     * @param proof an HMAC that proves that the caller has the manager join token
+     */
+    record Attest(long nonce, String proof) implements PeerRequest {}
+
     /** Requests the user-created objects of the peer's Swarm. The reply is {@link PeerReply.Inventory}. */
     record Inventory() implements PeerRequest {}
 

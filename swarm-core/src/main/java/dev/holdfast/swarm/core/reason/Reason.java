@@ -128,6 +128,8 @@ public enum Reason implements LabeledEnum {
     ADVERTISE_ADDRESS_NOT_LOCAL("the advertise address does not belong to the host"),
     /** Loopback, unspecified or multicast. */
     ADVERTISE_ADDRESS_UNUSABLE("other hosts cannot reach the advertise address"),
+    CANNOT_QUARANTINE(
+            "this host cannot block the other managers from its Swarm port, so a forced recovery could discard their changes"),
     DATA_AT_RISK("a stateful service could start on a host that does not have its data"),
     /** The helper process that pins services to their data during a forced recovery could not be started. */
     NO_PIN_WATCHDOG("the watchdog process that pins stateful services during a forced recovery could not be started"),
@@ -183,6 +185,11 @@ public enum Reason implements LabeledEnum {
      */
     SPLIT_BRAIN_BOTH_FORCED(
             "two hosts have each forced a new cluster (split-brain), and this side rejoins the other if their contents are identical"),
+    /** This side of a quarantine has nothing that the other side lacks. */
+    YIELDING("the other managers have kept a working Swarm that has all of this side's changes, so this node joins it"),
+    OTHER_SIDE_CHOSEN("an operator has chosen to keep the other side's Swarm state, so this node joins that side"),
+    YIELD_NOT_RECORDED("another manager on this side has not recorded yet that it must join the other side"),
+    QUARANTINE_DECIDES("the two sides of the Swarm are kept apart by a quarantine, which decides which one is kept"),
     REJOINING("the node is leaving the Swarm in order to rejoin it"),
     CHANGE_IN_PROGRESS("another change is in progress"),
     /** The Raft membership has changed recently, so the next change waits. */

@@ -6,11 +6,13 @@ import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.HealConfig;
+import dev.holdfast.swarm.core.peer.ForceReport;
 import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerReply.NodeStatus;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.quarantine.Quarantine;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.DockerState;
 import dev.holdfast.swarm.core.world.KnownPeers;
@@ -221,6 +223,9 @@ record DropoutDetector(World world, SwarmSnapshot snapshot, LeaderReports leader
         if (status.kind() == NodeStatus.Kind.REACHABLE) {
             return new Stay(Plan.nothingToDo());
         }
+        if (isDecidedByQuarantine(peer)) {
+            return nothingToDo(Reason.QUARANTINE_DECIDES, peer.agent() + " is on the other side");
+        }
         long ownEpoch = world.stateVersion().epoch();
         long peerEpoch = peer.stateVersion().epoch();
         if (peerEpoch > ownEpoch) {
@@ -242,6 +247,15 @@ record DropoutDetector(World world, SwarmSnapshot snapshot, LeaderReports leader
             return new MustRejoin(Reason.SPLIT_BRAIN_BOTH_FORCED, peer.agent());
         }
         return refuse(Reason.SPLIT_BRAIN_TIED, peer.agent() + " is on the other side");
+    }
+
+    /** Returns whether a quarantine compares the two sides. The epoch alone would always favor the forced one. */
+    private boolean isDecidedByQuarantine(Heartbeat peer) {
+        Quarantine.Phase own = world.quarantine().phase();
+        ForceReport other = peer.healing().forces();
+        return own == Quarantine.Phase.ACTIVE
+                || other.isQuarantine(Quarantine.Phase.ACTIVE)
+                || (own == Quarantine.Phase.WATCHING && other.isQuarantine(Quarantine.Phase.WATCHING));
     }
 
     /**

@@ -3,10 +3,12 @@ package dev.holdfast.swarm.core.rejoin;
 import dev.holdfast.swarm.core.cluster.OwnNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.peer.Heartbeat;
+import dev.holdfast.swarm.core.quarantine.Decision;
 import dev.holdfast.swarm.core.world.World;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * The current reports of the other agents that have a leader of this node's cluster. A manager that has dropped out
@@ -27,6 +29,24 @@ record LeaderReports(List<Heartbeat> reports) {
                         own.cluster().isPresent() && report.swarm().clusterId().equals(own.clusterId()))
                 .sorted(highestEpochFirst.thenComparing(report -> !runsOnLeader(report)))
                 .toList());
+    }
+
+    /**
+     * Returns the reports of the side that a leaver of the decision must join, whatever its epoch. If the winners have
+     * yielded themselves in the meantime, any other side qualifies.
+     */
+    LeaderReports toJoin(Decision decision) {
+        List<Heartbeat> ofWinners = reports.stream()
+                .filter(report -> isLedByAnyOf(decision.winners(), report))
+                .toList();
+        List<Heartbeat> ofOthers = reports.stream()
+                .filter(report -> !isLedByAnyOf(decision.leavers(), report))
+                .toList();
+        return new LeaderReports(ofWinners.isEmpty() && !decision.isByOperator() ? ofOthers : ofWinners);
+    }
+
+    private static boolean isLedByAnyOf(Set<String> nodeIds, Heartbeat report) {
+        return report.swarm().leaderId().filter(nodeIds::contains).isPresent();
     }
 
     /** Returns the highest reported epoch. There must be at least one report. */

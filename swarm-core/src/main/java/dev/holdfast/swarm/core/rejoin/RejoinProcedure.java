@@ -11,6 +11,7 @@ import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.RequiredPolicy;
+import dev.holdfast.swarm.core.quarantine.Decision;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.recovery.Writers;
 import dev.holdfast.swarm.core.world.ActionHistory;
@@ -207,6 +208,12 @@ public record RejoinProcedure(World world, ActionHistory.Entry leaveEntry, Opera
      */
     private List<String> agentsToJoinThrough() {
         LeaderReports peersWithLeader = LeaderReports.of(world, leave.formerNode());
+        Optional<Decision> decision = world.quarantine().decision();
+        if (decision.isPresent()) {
+            return peersWithLeader.toJoin(decision.get()).reports().stream()
+                    .map(Heartbeat::agent)
+                    .toList();
+        }
         boolean acceptsOlderState = leaveEntry.endedAt().hasReachedAge(NEWEST_STATE_ONLY_PERIOD, world.now());
         long targetEpoch = leave.epoch();
         long ownEpochBeforeLeave = leave.formerNode().epoch();

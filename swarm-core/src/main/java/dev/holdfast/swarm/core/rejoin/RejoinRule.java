@@ -101,7 +101,7 @@ public final class RejoinRule implements Rule {
         return List.copyOf(requests);
     }
 
-    private static List<PollRequest> addressPollRequests(OwnNode ownNode) {
+    static List<PollRequest> addressPollRequests(OwnNode ownNode) {
         return List.of(
                 new PollRequest(new Query.ListLocalAddresses(), POLL_INTERVAL),
                 new PollRequest(new Query.FindReplacementAddress(ownNode.address()), POLL_INTERVAL));
@@ -129,17 +129,24 @@ public final class RejoinRule implements Rule {
 
     private static Plan planLeave(World world, DropoutDetector detector, DropoutDetector.MustRejoin dropout) {
         OwnNode ownNode = detector.ownNode();
+        Plan plan = planLeave(
+                world,
+                ownNode,
+                detector.leaderReports().highestEpoch(),
+                dropout.cause(),
+                RequiredPolicy.AT_LEAST_MANUAL);
+        return plan instanceof Plan.Act && mustCompareObjects(world, dropout)
+                ? checkForLostObjects(world, ownNode, dropout).orElse(plan)
+                : plan;
+    }
+
+    /** Returns the leave, unless the node would be unable to join the cluster with the given epoch afterward. */
+    static Plan planLeave(World world, OwnNode ownNode, long epoch, Reason cause, RequiredPolicy requiredPolicy) {
         if (hasFault(world, DockerFault.CLOCK_WRONG)) {
             return new Plan.Refuse(Reason.CLOCK_WRONG);
         }
         if (chooseAdvertiseAddress(world, ownNode) instanceof AdvertiseAddress.Unusable address) {
             return refuseUnusableAddress(address);
-        }
-        if (mustCompareObjects(world, dropout)) {
-            Optional<Plan> refusal = checkForLostObjects(world, ownNode, dropout);
-            if (refusal.isPresent()) {
-                return refusal.get();
-            }
         }
         // With live-restore enabled, Docker would leave and then refuse every join.
         if (world.docker().lastPoll().orElseThrow().value().liveRestore()) {
@@ -150,10 +157,9 @@ public final class RejoinRule implements Rule {
             return new Plan.Refuse(Reason.CA_UNKNOWN);
         }
         ApiReply<NodeSetup> reply = world.result(new Query.GetNodeSetup()).orElseThrow();
-        long highestEpoch = detector.leaderReports().highestEpoch();
+
         if (reply instanceof ApiReply.Ok<NodeSetup>(NodeSetup setup)) {
-            return new Plan.Act(
-                    new Operation.Leave(ownNode, setup, highestEpoch), dropout.cause(), RequiredPolicy.AT_LEAST_MANUAL);
+            return new Plan.Act(new Operation.Leave(ownNode, setup, epoch), cause, requiredPolicy);
         }
         return new Plan.Refuse(Reason.CALL_FAILED, "cannot list the containers: " + reply.describe());
     }
@@ -312,16 +318,22 @@ public final class RejoinRule implements Rule {
             return Optional.of(
                     new Plan.Wait(Reason.STALE_EVIDENCE, "the services have not been listed yet", world.now()));
         }
+        return findNodeIdConstraint(workload, nodeId)
+                .<Plan>map(detail -> new Plan.Refuse(Reason.REJOIN_REJECTED, detail))
+                .or(() -> DataSafety.checkLeave(world, nodeId));
+    }
+
+    /** Describes the services that could no longer run if the node got a new ID. */
+    static Optional<String> findNodeIdConstraint(Workload workload, String nodeId) {
         List<String> constrained = workload.services().stream()
                 .filter(service -> service.wantsTasks() && requiresNodeId(service, nodeId))
                 .map(SwarmService::name)
                 .toList();
-        if (constrained.isEmpty()) {
-            return DataSafety.checkLeave(world, nodeId);
-        }
-        String detail = Excerpt.join(", ", constrained)
-                + " is pinned to this node's ID, which a rejoin changes; use a node.hostname constraint instead";
-        return Optional.of(new Plan.Refuse(Reason.REJOIN_REJECTED, detail));
+        return constrained.isEmpty()
+                ? Optional.empty()
+                : Optional.of(
+                        Excerpt.join(", ", constrained)
+                                + " is pinned to this node's ID, which a rejoin changes; use a node.hostname constraint instead");
     }
 
     private static boolean requiresNodeId(SwarmService service, String nodeId) {

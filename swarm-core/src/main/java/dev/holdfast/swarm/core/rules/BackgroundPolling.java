@@ -4,6 +4,7 @@ import dev.holdfast.swarm.core.cluster.ClusterFacts;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.force.ForceEvidence;
 import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.core.quarantine.Quarantine;
 import dev.holdfast.swarm.core.recovery.NodeHolds;
 import dev.holdfast.swarm.core.rejoin.RejoinProcedure;
 import dev.holdfast.swarm.core.services.ServiceCheckSchedule;
@@ -79,7 +80,7 @@ public final class BackgroundPolling {
         requests.addAll(NodeHolds.pollRequests(world));
         requests.addAll(ServiceCheckSchedule.pollRequests(world));
         requests.addAll(ForceEvidence.backgroundPollRequests(world));
-        requests.addAll(world.transientState().partition().pollRequests(world));
+        requests.addAll(QuarantinePolling.pollRequests(world));
         return requests;
     }
 
@@ -92,7 +93,15 @@ public final class BackgroundPolling {
                 && !world.persistentState().nodeRoles().wasManager();
         return (worker || world.docker().is(SwarmState.INACTIVE))
                 && world.history().running().isEmpty()
-                && RejoinProcedure.findInProgress(world).isEmpty();
+                && RejoinProcedure.findInProgress(world).isEmpty()
+                && !mustProveThatItLeft(world);
+    }
+
+    /** A manager that has just left the Swarm needs the tokens to prove that to a host that has quarantined it. */
+    private static boolean mustProveThatItLeft(World world) {
+        return isRecent(world.docker().lastPoll().map(Timed::unchangedSince), world.now())
+                && world.peerReports(KnownPeers.PRESENCE_TIMEOUT).stream()
+                        .anyMatch(peer -> peer.healing().forces().isQuarantine(Quarantine.Phase.ACTIVE));
     }
 
     /** Polls fast after a container event, because Docker still lists a container for some seconds after its exit. */

@@ -111,6 +111,7 @@ public final class PlanLog {
             case REJOIN_GOSSIP -> "repair the overlay networks";
             case RECONNECT -> "reset stalled connections";
             case REMOVE_LINK -> "remove a leaked VXLAN interface";
+            case YIELD -> "join the other side of the quarantine";
             case REJOIN -> "rejoin this node to the Swarm";
             case OLD_ENTRIES -> "remove a stale node entry";
             case UNPIN -> "remove its temporary pins";

@@ -13,6 +13,7 @@ import dev.holdfast.swarm.core.recovery.StartServiceRule;
 import dev.holdfast.swarm.core.recovery.UnpinRule;
 import dev.holdfast.swarm.core.rejoin.RejoinRule;
 import dev.holdfast.swarm.core.rejoin.RemoveOldNodeRule;
+import dev.holdfast.swarm.core.rejoin.YieldRule;
 import dev.holdfast.swarm.core.world.PollRequest;
 import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.Rule;
@@ -49,6 +50,7 @@ public enum Rules implements LabeledEnum, Rule {
     REMOVE_LINK(new RemoveLinkRule()),
 
     // These rules bring back managers that have dropped out of the Swarm.
+    YIELD(new YieldRule()),
     REJOIN(new RejoinRule()),
     OLD_ENTRIES(new RemoveOldNodeRule()),
 

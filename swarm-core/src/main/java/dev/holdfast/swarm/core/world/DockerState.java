@@ -15,17 +15,8 @@ import java.util.Optional;
  *     the same {@link SwarmState} and node id, and agree on whether the manager is shutting down
  * @param leaderSeenAt when a poll last showed a leader, or when this agent started if none has
  * @param lastLeaderId the node id of the last leader that this agent observed
- * @param leaderRegainedAt since when this node has had a leader as a member of Raft, apart from gaps shorter than
- *     {@link #LEADER_GAP}; empty if it has had one from the first poll on
  */
-public record DockerState(
-        Optional<Timed<PollResult>> lastPoll,
-        Timestamp leaderSeenAt,
-        Optional<String> lastLeaderId,
-        Optional<Timestamp> leaderRegainedAt) {
-
-    /** Longer than an election, and long enough for another manager to force a new cluster with the default settings. */
-    static final Duration LEADER_GAP = Duration.ofSeconds(30);
+public record DockerState(Optional<Timed<PollResult>> lastPoll, Timestamp leaderSeenAt, Optional<String> lastLeaderId) {
 
     /** A normal shutdown takes up to about 20 s, so wait much longer before treating a manager as stuck. */
     private static final Duration MANAGER_STOP_TIMEOUT = Duration.ofSeconds(90);
@@ -107,20 +98,10 @@ public record DockerState(
                 : completed.receivedAt();
         Timed<PollResult> next = new Timed<>(completed.value(), completed.requestedAt(), completed.receivedAt(), since);
         if (latest.state() == SwarmState.HAS_LEADER) {
-            Timestamp now = completed.receivedAt();
-            boolean regained =
-                    latest.isRemovedFromRaft() || (lastPoll.isPresent() && !hadLeaderWithin(LEADER_GAP, now));
             return new DockerState(
-                    Optional.of(next),
-                    now,
-                    latest.leader().map(Manager::id),
-                    regained ? Optional.of(now) : leaderRegainedAt);
+                    Optional.of(next), completed.receivedAt(), latest.leader().map(Manager::id));
         }
-        return new DockerState(Optional.of(next), leaderSeenAt, lastLeaderId, leaderRegainedAt);
-    }
-
-    boolean hadLeaderWithin(Duration time, Timestamp now) {
-        return lastLeaderId.isPresent() && leaderSeenAt.isFresh(time, now);
+        return new DockerState(Optional.of(next), leaderSeenAt, lastLeaderId);
     }
 
     private boolean continuesLastPoll(SwarmSnapshot latest, Timestamp now) {

@@ -44,6 +44,9 @@ public sealed interface Observation {
     /** A reconciliation round has assessed how well this host can serve its VIPs. */
     record AddressesAssessed(AddressTracking tracking) implements Observation {}
 
+    /** The quarantine has been loaded, advanced or stored. */
+    record QuarantineChanged(QuarantineTracking tracking) implements Observation {}
+
     /** Another agent has sent a request that a rule must decide on. */
     record PeerRequested(String agent, PeerRequest request) implements Observation {}
 

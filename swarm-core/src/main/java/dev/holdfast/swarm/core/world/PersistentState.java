@@ -26,8 +26,6 @@ import java.util.Optional;
  * @param nodeRoles the last known role of each node
  * @param loadBalancerGossip which of this node's overlay load balancers the other nodes have forgotten because of a
  *     forced recovery
- * @param lostManagers the managers that became unreachable while this node still had a leader
- * @param partition the managers that may have formed their own cluster behind a partition
  * @param proxies see {@link World#standaloneProxies}
  */
 public record PersistentState(
@@ -40,8 +38,7 @@ public record PersistentState(
         TaskMap taskMap,
         NodeRoles nodeRoles,
         LoadBalancerGossip loadBalancerGossip,
-        LostManagers lostManagers,
-        PartitionDetector.Saved partition,
+
         List<String> proxies) {
 
     public static final PersistentState INITIAL = new PersistentState(
@@ -54,8 +51,6 @@ public record PersistentState(
             TaskMap.EMPTY,
             NodeRoles.INITIAL,
             LoadBalancerGossip.EMPTY,
-            LostManagers.INITIAL,
-            PartitionDetector.Saved.INITIAL,
             List.of());
 
     /**
@@ -94,8 +89,6 @@ public record PersistentState(
                 taskMap.update(completed.query(), world),
                 nodeRoles.update(completed, snapshot, world),
                 loadBalancerGossip.update(observation, world),
-                lostManagers.update(completed, snapshot, world),
-                world.transientState().partition().toSaved(partition),
                 world.standaloneProxies());
         // Every reconciliation round compares this state with the saved one, which is fastest if both are the same
         // instance. Reusing the instance is only an optimization, and takes a comparison itself, so it is tried only

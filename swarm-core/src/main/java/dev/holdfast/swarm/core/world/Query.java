@@ -5,16 +5,17 @@ import dev.holdfast.swarm.core.cluster.CheckResult;
 import dev.holdfast.swarm.core.cluster.Claimant;
 import dev.holdfast.swarm.core.cluster.DaemonInfo;
 import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.cluster.LogPosition;
 import dev.holdfast.swarm.core.cluster.NodeSetup;
 import dev.holdfast.swarm.core.cluster.Overlay;
 import dev.holdfast.swarm.core.cluster.OverlayNetwork;
 import dev.holdfast.swarm.core.cluster.OverlayOutcome;
 import dev.holdfast.swarm.core.cluster.OwnNode;
 import dev.holdfast.swarm.core.cluster.PortOutcome;
-import dev.holdfast.swarm.core.cluster.ProbeOutcome;
 import dev.holdfast.swarm.core.cluster.SharedVolume;
 import dev.holdfast.swarm.core.cluster.StandaloneContainer;
 import dev.holdfast.swarm.core.cluster.Subnet;
+import dev.holdfast.swarm.core.cluster.SwarmContents;
 import dev.holdfast.swarm.core.cluster.SwarmInventory;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.cluster.Workload;
@@ -24,6 +25,7 @@ import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.quarantine.ManagerReport;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.time.Instant;
@@ -62,6 +64,7 @@ public sealed interface Query<T> {
                 event == EventType.DAEMON || event == EventType.CONTAINER;
             case GetLocalFacts _, ListStandaloneContainers _, InspectDaemon _, ListDownLinks _ ->
                 event == EventType.DAEMON;
+            case ReadContents _ -> event != EventType.CONTAINER;
             case ListOverlayNetworks _ -> event == EventType.SERVICE;
             default -> false;
         };
@@ -78,6 +81,7 @@ public sealed interface Query<T> {
                     CheckStandaloneContainers _,
                     ListOverlayNetworks _,
                     ListSwarmObjects _,
+                    ReadContents _,
                     InspectDaemon _,
                     SyncJoinTokens _ -> true;
             default -> false;
@@ -192,13 +196,24 @@ public sealed interface Query<T> {
     /** Checks whether the link with this interface index is still down. */
     record CheckLinkDown(int index) implements Query<Boolean> {}
 
-    // Manager membership and rejoining.
+    // The quarantine of the old managers.
 
-    /**
-     * Checks whether this host can connect to a manager. Unlike {@link ProbeManager}, this is not used as evidence for
-     * a forced recovery.
-     */
-    record ProbeManagerDirectly(Endpoint manager) implements Query<ProbeOutcome> {}
+    /** Connects once to an old manager's Swarm port. A firewall's rejection counts as {@code SILENT}, not as a refusal. */
+    record ProbeSwarmPort(Endpoint manager) implements Query<PortOutcome> {}
+
+    /** Fetches another agent's signed report. The result is empty without a reply that has a valid signature. */
+    record GetManagerReport(String agent) implements Query<Optional<ManagerReport>> {}
+
+    /** Reads the position of the last entry in the Raft log on disk. */
+    record ReadLogEnd() implements Query<Optional<LogPosition>> {}
+
+    /** Lists the objects that users have created in the Swarm, in their compact form. Requires a leader. */
+    record ReadContents() implements Query<ApiReply<SwarmContents>> {}
+
+    /** Tests whether this host can block an address from its Swarm port. The result is the obstacle, if any. */
+    record CheckBlocking() implements Query<Optional<String>> {}
+
+    // Manager membership and rejoining.
 
     /** Lists the objects that users have created in the Swarm. Requires a leader. */
     record ListSwarmObjects() implements Query<ApiReply<SwarmInventory>> {}

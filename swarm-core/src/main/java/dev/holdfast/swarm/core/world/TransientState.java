@@ -29,7 +29,7 @@ import java.util.stream.Collectors;
  * @param signsOfLife when nodes and services were last known to be alive
  * @param nodeTimers how long each node has had its health and membership
  * @param stableSince how long the nodes and services have been unchanged
- * @param partition whether this manager may be on the wrong side of a network partition
+ * @param quarantine which old managers this host blocks, and why
  * @param seenInGossip for each agent that has run a forced recovery, when its host was last seen among this daemon's
  *     gossip peers while that agent had a leader and was running no cluster-wide action
  * @param droppedFromGossip whether this daemon had {@linkplain Gossip#hasDroppedItself dropped itself} when it last
@@ -51,13 +51,13 @@ public record TransientState(
         SignsOfLife signsOfLife,
         NodeTimers nodeTimers,
         StableSince stableSince,
-        PartitionDetector partition,
+        QuarantineTracking quarantine,
         Map<String, Timestamp> seenInGossip,
         boolean droppedFromGossip,
         Map<String, Timestamp> seenWithContainers,
         SlowStarts slowStarts) {
 
-    static TransientState initial(Timestamp now, PersistentState persistentState) {
+    static TransientState initial(Timestamp now) {
         return new TransientState(
                 now,
                 LeaderWait.initial(now),
@@ -71,7 +71,7 @@ public record TransientState(
                 SignsOfLife.EMPTY,
                 NodeTimers.initial(now),
                 StableSince.initial(now),
-                PartitionDetector.restore(persistentState.partition(), now),
+                QuarantineTracking.INITIAL,
                 Map.of(),
                 /* droppedFromGossip= */ false,
                 Map.of(),
@@ -105,7 +105,7 @@ public record TransientState(
                 signsOfLife.update(observation, world),
                 nodeTimers.update(observation),
                 stableSince.update(observation, world),
-                partition.update(observation, world),
+                observation instanceof Observation.QuarantineChanged changed ? changed.tracking() : quarantine,
                 listsGossip ? updateSeenInGossip(world) : seenInGossip,
                 listsGossip ? isStillDropped(world.gossip()) : droppedFromGossip,
                 listsServices ? updateSeenWithContainers(world) : seenWithContainers,

@@ -2,6 +2,7 @@ package dev.holdfast.swarm.core.world;
 
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.ClusterFacts;
+import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.Gossip;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.RaftMembership;
@@ -17,6 +18,7 @@ import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.peer.HypotheticalLoss;
 import dev.holdfast.swarm.core.peer.StateVersion;
 import dev.holdfast.swarm.core.plan.Operation;
+import dev.holdfast.swarm.core.quarantine.Quarantine;
 import dev.holdfast.swarm.core.time.Timed;
 import dev.holdfast.swarm.core.time.Timestamp;
 import java.net.InetAddress;
@@ -70,9 +72,9 @@ public record World(
                 KnownPeers.DISABLED,
                 QueryResults.EMPTY,
                 ActionHistory.EMPTY,
-                new DockerState(Optional.empty(), now, Optional.empty(), Optional.empty()),
+                new DockerState(Optional.empty(), now, Optional.empty()),
                 saved,
-                TransientState.initial(now, saved));
+                TransientState.initial(now));
     }
 
     /** Returns the world after an observation. All state changes, including the start of timers, happen here. */
@@ -129,6 +131,22 @@ public record World(
     /** Returns how well this host can serve its VIPs. */
     public AddressTracking addressTracking() {
         return transientState.addressTracking();
+    }
+
+    /** Returns the record of the old managers that this host blocks or still expects back. */
+    public Quarantine quarantine() {
+        return transientState.quarantine().state().quarantine();
+    }
+
+    /** Returns the port on which this host's manager listens. */
+    public int swarmPort() {
+        Stream<Manager> listedByDocker = docker.snapshot().stream().flatMap(snapshot -> snapshot.managers().stream());
+        return Stream.concat(managers().stream(), listedByDocker)
+                .filter(manager -> isOwnNode(manager.id()))
+                .flatMap(manager -> manager.endpoint().stream())
+                .map(Endpoint::port)
+                .findFirst()
+                .orElse(Endpoint.SWARM_PORT);
     }
 
     public Measurements measurements() {

@@ -3,7 +3,6 @@ package dev.holdfast.swarm.core.finding;
 import static dev.holdfast.swarm.core.finding.FindingCode.DATA_HOST_UNAVAILABLE;
 import static dev.holdfast.swarm.core.finding.FindingCode.DATA_LEFT_BEHIND;
 import static dev.holdfast.swarm.core.finding.FindingCode.DOCKER_DOWN;
-import static dev.holdfast.swarm.core.finding.FindingCode.FORCED_DESPITE_QUORUM;
 import static dev.holdfast.swarm.core.finding.FindingCode.FORCED_EXTERNALLY;
 import static dev.holdfast.swarm.core.finding.FindingCode.HOOK_FAILED;
 import static dev.holdfast.swarm.core.finding.FindingCode.HOST_UNREACHABLE;
@@ -17,6 +16,7 @@ import static dev.holdfast.swarm.core.finding.FindingCode.RECOVERY_BLOCKED;
 import static dev.holdfast.swarm.core.finding.FindingCode.REPAIR_BLOCKED;
 import static dev.holdfast.swarm.core.finding.FindingCode.SERVICE_DEGRADED;
 import static dev.holdfast.swarm.core.finding.FindingCode.SERVICE_UNREACHABLE;
+import static dev.holdfast.swarm.core.finding.FindingCode.SWARM_DIVERGED;
 import static dev.holdfast.swarm.core.finding.FindingCode.SWARM_NO_LEADER;
 import static dev.holdfast.swarm.core.finding.FindingCode.TEMPORARY_PIN;
 import static dev.holdfast.swarm.core.finding.FindingCode.TWO_LEADERS;
@@ -175,9 +175,9 @@ class RootCausesTest {
                         List.of(
                                 reportedBy("a", FORCED_EXTERNALLY, "b"),
                                 reportedBy("b", FORCED_EXTERNALLY, "b"),
-                                reportedBy("a", FORCED_DESPITE_QUORUM, "swarm"),
+                                reportedBy("a", SWARM_DIVERGED, "swarm"),
                                 reportedBy("a", NO_FAULT_TOLERANCE, "swarm")),
-                        List.of(new Root("forced-despite-quorum/swarm", /* effects= */ 2))),
+                        List.of(new Root("swarm-diverged/swarm", /* effects= */ 2))),
                 Arguments.of(
                         "a node fails after a manual forced recovery",
                         List.of(

@@ -15,7 +15,7 @@ import java.util.function.Function;
 import java.util.function.ObjIntConsumer;
 
 /**
- * Reads and changes links and addresses through rtnetlink(7). Requests are synchronous, because the kernel processes
+ * Reads and changes links, addresses and routing rules through rtnetlink(7). Requests are synchronous, because the kernel processes
  * each one while it is being sent. A timeout guards against a response that never arrives.
  */
 public final class NetlinkClient implements AutoCloseable {
@@ -177,6 +177,32 @@ public final class NetlinkClient implements AutoCloseable {
     public int removeLink(int ifindex) {
         LinkCodec.remove(requestBytes.clear(), ++sequence, ifindex);
         return exchange();
+    }
+
+    /**
+     * Adds a routing rule that drops the packets from a TCP port of this host to an address. Adding it twice makes two.
+     *
+     * @return 0, or -errno
+     */
+    public int addBlackhole(IpAddress to, int sourcePort) {
+        RuleCodec.addBlackhole(requestBytes.clear(), ++sequence, to, sourcePort);
+        return exchange();
+    }
+
+    /**
+     * Removes one rule of {@link #addBlackhole}.
+     *
+     * @return 0, or -errno: ENOENT if there is none
+     */
+    public int removeBlackhole(IpAddress to, int sourcePort) {
+        RuleCodec.removeBlackhole(requestBytes.clear(), ++sequence, to, sourcePort);
+        return exchange();
+    }
+
+    /** Returns whether the kernel would route a packet from a TCP port of this host to the address into a blackhole. */
+    public boolean isBlackholed(IpAddress to, int sourcePort) {
+        RuleCodec.getRoute(requestBytes.clear(), ++sequence, to, sourcePort);
+        return Errno.EINVAL.is(exchange());
     }
 
     /**

@@ -1,0 +1,97 @@
+package dev.holdfast.swarm.core.quarantine;
+
+import dev.holdfast.swarm.core.cluster.LogPosition;
+import dev.holdfast.swarm.core.cluster.SwarmContents;
+import dev.holdfast.swarm.core.quarantine.OldManager.Status;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The record of one forced recovery, which splits the Raft state into a forced and an old copy. The record outlives the
+ * block, because an old manager may have forced a new cluster too, and the two are then compared.
+ *
+ * @param id the ID of the forced recovery's journal entry
+ * @param forcerId the node that forced the new cluster
+ * @param epoch the epoch that the forced recovery began
+ * @param logEnd the end of the forcer's Raft log before the forced recovery; empty if it was unreadable
+ * @param baseline the Swarm's contents when the forcer last had a leader, if it could list them
+ * @param quorum how many managers the old cluster needs to commit a change
+ * @param contested whether an old manager has shown that it kept running, by a leader, a newer log, or a port that was
+ *     open without having been refused. From then on, only a signed report clears a manager
+ * @param released whether the block has ended
+ */
+public record Fork(
+        long id,
+        String forcerId,
+        long epoch,
+        Optional<LogPosition> logEnd,
+        Optional<SwarmContents> baseline,
+        int quorum,
+        List<OldManager> managers,
+        boolean contested,
+        boolean released) {
+
+    /** Creates the record. It blocks nobody if the lost managers are too few for a quorum, as with two managers. */
+    public static Fork begin(
+            long id,
+            String forcerId,
+            long epoch,
+            Optional<LogPosition> logEnd,
+            Optional<SwarmContents> baseline,
+            int quorum,
+            List<OldManager> managers) {
+        Fork fork = new Fork(
+                id, forcerId, epoch, logEnd, baseline, quorum, managers, /* contested= */ false, /* released= */ false);
+        return fork.isQuorumRuledOut() ? fork.release() : fork;
+    }
+
+    /** Returns the managers that must not reach the forced cluster now. */
+    public List<OldManager> blocked() {
+        return managers.stream()
+                .filter(manager -> !released && !manager.isLetIn(contested))
+                .toList();
+    }
+
+    public List<OldManager> outstanding() {
+        return managers.stream().filter(OldManager::isOutstanding).toList();
+    }
+
+    /** Returns whether the old cluster cannot have committed a change that the forced one lacks. */
+    boolean isQuorumRuledOut() {
+        // A manager that is ahead may have belonged to a quorum with managers that have left since. Only their logs can
+        // show that its additional entries were never committed.
+        long possibleVotes = managers.stream()
+                .filter(manager -> hasManagerAhead() ? !manager.hadNoNewerEntry() : !manager.isCleared(contested))
+                .count();
+        return possibleVotes < quorum;
+    }
+
+    boolean hasManagerAhead() {
+        return managers.stream().anyMatch(manager -> manager.status() == Status.AHEAD);
+    }
+
+    /** Returns whether the reporting node's Raft group contains a manager that this fork has left behind. */
+    boolean concerns(ManagerReport report) {
+        return outstanding().stream().map(OldManager::id).anyMatch(report.memberIds()::contains);
+    }
+
+    /**
+     * Returns whether the report shows a leader that is not the forced cluster's. A report that names the forcer as the
+     * leader, or as reachable, is either from the forced cluster or outdated.
+     */
+    boolean isRival(ManagerReport report, ManagerReport own) {
+        return report.side().isPresent()
+                && !report.hasSameLeaderAs(own)
+                && !report.leaderId().equals(Optional.of(forcerId))
+                && !report.reaches(forcerId)
+                && concerns(report);
+    }
+
+    Fork release() {
+        return new Fork(id, forcerId, epoch, logEnd, baseline, quorum, managers, contested, /* released= */ true);
+    }
+
+    Fork with(List<OldManager> newManagers, boolean isContested) {
+        return new Fork(id, forcerId, epoch, logEnd, baseline, quorum, newManagers, isContested, released);
+    }
+}

@@ -1,0 +1,129 @@
+package dev.holdfast.swarm.core.rules;
+
+import dev.holdfast.swarm.core.cluster.LogPosition;
+import dev.holdfast.swarm.core.cluster.Manager;
+import dev.holdfast.swarm.core.cluster.SwarmContents;
+import dev.holdfast.swarm.core.cluster.SwarmService;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.data.PinCandidate;
+import dev.holdfast.swarm.core.quarantine.ManagerReport;
+import dev.holdfast.swarm.core.quarantine.Quarantine;
+import dev.holdfast.swarm.core.rejoin.RejoinProcedure;
+import dev.holdfast.swarm.core.world.KnownManagers;
+import dev.holdfast.swarm.core.world.ManagerReports;
+import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.world.TaskMap;
+import dev.holdfast.swarm.core.world.World;
+import java.net.InetAddress;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+
+/** Builds this agent's {@link ManagerReport} from the {@link World}. */
+public final class OwnManagerReport {
+
+    /** The contents are listed every two seconds while two sides are being compared. */
+    private static final Duration CONTENTS_MAX_AGE = Duration.ofSeconds(5);
+
+    /** A daemon that is starting or stopping briefly looks like a worker, or like a host outside a Swarm. */
+    private static final Duration STATE_DEBOUNCE = Duration.ofSeconds(5);
+
+    private OwnManagerReport() {}
+
+    /** Returns the report, given the current end of the Raft log on disk. */
+    public static ManagerReport of(World world, Optional<LogPosition> logEnd) {
+        // After a boot, Docker does not respond until the managers have elected a leader.
+        KnownManagers known = world.persistentState().knownManagers();
+        Optional<String> nodeId = world.docker().is(SwarmState.INACTIVE)
+                ? Optional.empty()
+                : world.nodeId().or(known::nodeId);
+        List<Manager> members = world.nodeId().isPresent() ? world.managers() : known.managersFor(nodeId);
+        Set<InetAddress> addresses =
+                new HashSet<>(world.result(new Query.ListLocalAddresses()).orElse(Set.of()));
+        addresses.removeAll(world.config().vips());
+        Quarantine stored = world.transientState().quarantine().stored();
+        return new ManagerReport(
+                members.stream()
+                        .filter(member -> nodeId.equals(Optional.of(member.id())))
+                        .map(Manager::name)
+                        .findFirst()
+                        .orElse(""),
+                nodeId,
+                ManagerReports.routable(addresses),
+                logEnd.isEmpty() && hasNoManager(world),
+                world.stateVersion().epoch(),
+                logEnd,
+                members,
+                findSide(world),
+                stored.forks(),
+                stored.decision());
+    }
+
+    private static boolean hasNoManager(World world) {
+        boolean isStable = world.docker()
+                .lastPoll()
+                .filter(poll -> poll.wasUnchangedFor(STATE_DEBOUNCE))
+                .isPresent();
+        return hasLeftToRejoin(world)
+                || (isStable
+                        && (world.docker().is(SwarmState.INACTIVE)
+                                || world.docker().is(SwarmState.WORKER)));
+    }
+
+    /** Returns whether the node is outside the Swarm because the agent has made it leave. */
+    static boolean hasLeftToRejoin(World world) {
+        return world.docker().is(SwarmState.INACTIVE)
+                && RejoinProcedure.findInProgress(world)
+                        .filter(rejoin -> rejoin.leaveEntry().succeeded()
+                                || world.docker().lastPoll().orElseThrow().wasUnchangedFor(STATE_DEBOUNCE))
+                        .isPresent();
+    }
+
+    private static Optional<ManagerReport.Side> findSide(World world) {
+        return world.docker()
+                .snapshotWithLeader()
+                .filter(_ -> world.docker().isFresh(world.now()))
+                .flatMap(SwarmSnapshot::leader)
+                .map(leader -> {
+                    Optional<SwarmContents> contents = currentContents(world);
+                    return new ManagerReport.Side(
+                            leader.id(), contents, contents.isPresent() ? statefulServices(world) : Map.of());
+                });
+    }
+
+    /** Returns the contents if they and the tasks have just been listed, and no change has been announced since. */
+    private static Optional<SwarmContents> currentContents(World world) {
+        Query.ReadContents query = new Query.ReadContents();
+        boolean isCurrent = world.queryResults()
+                .get(query)
+                .filter(result -> result.receivedAt().isFresh(CONTENTS_MAX_AGE, world.now())
+                        && !world.queryResults().hasEventSince(query, result.requestedAt()))
+                .isPresent();
+        return world.successfulResult(query)
+                .filter(_ -> isCurrent && world.workload().isPresent());
+    }
+
+    /** Leaves out the services that clients depend on, which also move when a single host fails. */
+    private static Map<String, ManagerReport.Replicas> statefulServices(World world) {
+        TaskMap taskMap = world.persistentState().taskMap();
+        Set<String> readyNodes = world.docker().snapshot().orElseThrow().readyNodeIds();
+        Map<String, ManagerReport.Replicas> stateful = new TreeMap<>();
+        for (TaskMap.Service service : taskMap.services()) {
+            SwarmService spec = service.spec();
+            if (spec.localData() && spec.replicas() > 0 && !PinCandidate.isEntryPoint(spec)) {
+                Set<String> hosts = service.runningOn().stream()
+                        .filter(readyNodes::contains)
+                        .map(taskMap::hostOf)
+                        .collect(Collectors.toSet());
+                stateful.put(spec.name(), new ManagerReport.Replicas(spec.replicas(), hosts));
+            }
+        }
+        return stateful;
+    }
+}
