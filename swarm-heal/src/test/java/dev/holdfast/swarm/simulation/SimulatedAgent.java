@@ -138,6 +138,7 @@ final class SimulatedAgent implements AgentUnderTest, Peers, ManagerProbe, HealL
     private final Scenario scenario;
 
     private final Reconciler reconciler;
+private final World initialWorld;
 
     /** The latest report of each peer, by host number. */
     private final SortedMap<Integer, KnownPeers.Peer> peerReports = new TreeMap<>();
@@ -167,6 +168,7 @@ final class SimulatedAgent implements AgentUnderTest, Peers, ManagerProbe, HealL
                     /* channelDisabled= */ false, scenario.hosts(), List.of(), Set.copyOf(names.values()), names);
         }
         this.reconciler = new Reconciler(swarmConfig(), environment(setup), setup.gate(), this, process::wake);
+this.initialWorld = reconciler.world();
     }
 
     /** Connects the reconciler to the simulation. One {@link SimulatedDockerApi} implements all four gateways. */
@@ -438,10 +440,9 @@ final class SimulatedAgent implements AgentUnderTest, Peers, ManagerProbe, HealL
     public void broadcastReport() {
         for (SimulatedHost target : simulation.hosts) {
             Optional<SimulatedAgent> peer = tryConnect(target);
-            if (latestRound != null && peer.isPresent()) {
-                if (cachedReport == null) {
-                    cachedReport = reportOf(latestRound.world());
-                }
+            if (peer.isPresent()) {
+// The first round completes only when Docker has responded, but an agent reports from its start.
+if (cachedReport == null) { cachedReport = reportOf(latestRound == null ? initialWorld : latestRound.world()); }
                 peer.get().receiveReport(host, cachedReport);
             }
         }
