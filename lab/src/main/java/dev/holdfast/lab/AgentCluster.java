@@ -22,12 +22,14 @@ public final class AgentCluster {
     }
 
     /**
-     * Sets up a host, starts its agent, and waits until all agents are connected to each other. Each host gets a lower
+     * Sets up a host, starts its agent, and waits until all running agents are connected to each other. Each host gets a lower
      * priority than the previous one.
      *
      * @param extraConfig lines to append to the generated configuration file
      */
     public AgentProcess add(Host host, String extraConfig) {
+        // A reinstalled host takes the place of its old agent.
+        agents.removeIf(agent -> agent.host().equals(host));
         if (agents.isEmpty()) {
             setUp(host, init.toArray(String[]::new));
         } else {
@@ -46,10 +48,12 @@ public final class AgentCluster {
         }
         AgentProcess agent = AgentProcess.startWithGeneratedConfig(host, extraConfig);
         agents.add(agent);
-        agents.forEach(each -> Await.until(
+        List<AgentProcess> running =
+                agents.stream().filter(each -> each.process().isAlive()).toList();
+        running.forEach(each -> Await.until(
                 each.host() + " to reach the other agents",
                 Await.LIMIT,
-                () -> each.status().at("/peers/connected").asInt() >= agents.size() - 1));
+                () -> each.status().at("/peers/connected").asInt() >= running.size() - 1));
         return agent;
     }
 

@@ -130,6 +130,19 @@ public final class AgentProcess implements AutoCloseable {
         return Command.run(executable().toString(), "version").orThrow().out().strip();
     }
 
+    /** Does what the package's unit does at boot, before Docker starts. Version 0.9.0 has no such unit. */
+    public void restoreQuarantine() {
+        Path script = executable().resolveSibling("holdfast-quarantine");
+        if (Files.exists(script) && Files.isDirectory(stateDirectory)) {
+            host.exec(script.toString(), "restore", stateDirectory.toString());
+        }
+    }
+
+    /** Returns whether the agent reports that it keeps the old managers away from its Swarm port. */
+    public boolean hasQuarantine() {
+        return status().at("/swarm/quarantine").isObject();
+    }
+
     /** Waits until the agent's HTTP server responds. */
     public void awaitUp() {
         Await.until("the agent of " + host + " to be up", Await.LIMIT, () -> {

@@ -217,6 +217,27 @@ public final class Host {
         return full;
     }
 
+    /** Returns the host's IPv4 routing rules, except for the three that the kernel starts with. */
+    public List<String> routingRules() {
+        return routingRules("-4");
+    }
+
+    private List<String> routingRules(String family) {
+        return run("ip", family, "rule", "show")
+                .out()
+                .lines()
+                .filter(rule -> !rule.matches("\\d+:\\s+from all lookup (local|main|default)\\s*"))
+                .toList();
+    }
+
+    /** Deletes the routing rules that were added since the host was created, as a loss of power does. */
+    public void dropRoutingRules() {
+        for (String family : List.of("-4", "-6")) {
+            routingRules(family)
+                    .forEach(rule -> exec("ip", family, "rule", "del", "pref", rule.substring(0, rule.indexOf(':'))));
+        }
+    }
+
     /** Returns whether the address is currently assigned to one of the host's interfaces. */
     public boolean holds(String ip) {
         return addresses().contains(ip);

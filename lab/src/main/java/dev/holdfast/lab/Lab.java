@@ -300,7 +300,7 @@ public final class Lab implements AutoCloseable {
         resources.add(resource);
     }
 
-    /** Returns diagnostics for a failure: each host's addresses and neighbors, and the end of each process's log. */
+    /** Returns diagnostics for a failure: each host's addresses, neighbors and rules, and the end of each log. */
     public String dump() {
         StringBuilder dump = new StringBuilder();
         for (Host host : hosts()) {
@@ -311,6 +311,7 @@ public final class Lab implements AutoCloseable {
                     .append(")\n");
             dump.append(Command.run("ip", "-n", host.namespace(), "-br", "addr").out());
             dump.append(Command.run("ip", "-n", host.namespace(), "neigh").out());
+            dump.append(Command.run("ip", "-n", host.namespace(), "rule").out());
         }
         List<LabProcess> printed;
         synchronized (this) {
@@ -332,6 +333,19 @@ public final class Lab implements AutoCloseable {
                             .append('\n'));
         }
         return dump.toString();
+    }
+
+    /** Copies the complete logs of all processes, and the agents' state directories, into an existing directory. */
+    public void copyLogs(Path target) {
+        // Ignore the exit status, because a pattern may match nothing, and the agents may be replacing their files.
+        Command.run(
+                Await.LIMIT,
+                List.of(
+                        "sh",
+                        "-c",
+                        "cp -r --parents */*.log */state \"$0\"",
+                        target.toAbsolutePath().toString()),
+                directory);
     }
 
     /** Removes the lab with everything in it. May be called more than once. */

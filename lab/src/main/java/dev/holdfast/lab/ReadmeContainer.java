@@ -9,7 +9,7 @@ import java.util.List;
 /** Helps to run the agent with the README's {@code docker run} command on lab hosts, which cannot reach a registry. */
 public final class ReadmeContainer {
     private static final String BASE_PACKAGES =
-            "base-files,base-passwd,libc-bin,libstdc++6,zlib1g,dash,bash,coreutils,findutils,grep,sed,util-linux,curl";
+            "base-files,base-passwd,libc-bin,libstdc++6,zlib1g,dash,bash,coreutils,findutils,grep,sed,util-linux,curl,iproute2";
 
     private ReadmeContainer() {}
 

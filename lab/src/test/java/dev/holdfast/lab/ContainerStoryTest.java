@@ -81,6 +81,7 @@ class ContainerStoryTest {
         Consumer<List<Dockerd>> powerOff = engines -> {
             engines.forEach(engine -> engine.host().link().cut());
             engines.forEach(Dockerd::kill);
+            engines.forEach(engine -> engine.host().dropRoutingRules());
         };
         Consumer<List<Dockerd>> powerOn = engines -> {
             engines.forEach(engine -> engine.host().link().restore());

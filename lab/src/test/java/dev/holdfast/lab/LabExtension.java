@@ -9,8 +9,8 @@ import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.jupiter.api.extension.ParameterResolver;
 
 /**
- * Gives each test its own lab, and always removes it afterward. If the test fails, the state of all hosts is first
- * written to {@code target/lab-dumps}.
+ * Gives each test its own lab, and always removes it afterward. If the test fails, the state and the logs of all
+ * hosts are first written to {@code target/lab-dumps}.
  */
 final class LabExtension implements ParameterResolver, AfterEachCallback {
     private static final Namespace HERE = Namespace.create(LabExtension.class);
@@ -33,9 +33,11 @@ final class LabExtension implements ParameterResolver, AfterEachCallback {
         }
         try (lab) {
             if (context.getExecutionException().isPresent()) {
-                Path directory = Files.createDirectories(Path.of("target", "lab-dumps"));
-                Path file = directory.resolve(context.getRequiredTestClass().getSimpleName() + "."
-                        + context.getRequiredTestMethod().getName() + "." + lab.id() + ".txt");
+                String name = context.getRequiredTestClass().getSimpleName() + "."
+                        + context.getRequiredTestMethod().getName() + "." + lab.id();
+                Path logs = Files.createDirectories(Path.of("target", "lab-dumps", name));
+                lab.copyLogs(logs);
+                Path file = logs.resolveSibling(name + ".txt");
                 Files.writeString(file, context.getDisplayName() + "\n" + lab.dump());
                 System.err.println("State of all hosts when \"" + context.getDisplayName() + "\" failed: "
                         + file.toAbsolutePath());

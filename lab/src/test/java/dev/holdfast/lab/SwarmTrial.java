@@ -332,6 +332,9 @@ final class SwarmTrial {
 
     /** Powers on the given hosts at the same time. */
     void powerOn(List<Dockerd> engines) {
+        // Killing a host's processes leaves its routing rules in place, whereas a real host boots without them.
+        engines.forEach(engine -> engine.host().dropRoutingRules());
+        engines.forEach(engine -> agent(engine).restoreQuarantine());
         engines.forEach(engine -> engine.relaunch(lab));
         engines.forEach(Dockerd::awaitReady);
         engines.forEach(engine -> agent(engine).restart());

@@ -22,6 +22,7 @@ import java.util.concurrent.ConcurrentHashMap;
 public final class Machines {
     private final SwarmCluster cluster;
     private final FailoverTool tool;
+    private final AgentCluster joined;
     private final Map<Dockerd, AgentProcess> agents = new HashMap<>();
     private final Map<Dockerd, LabProcess> tools = new ConcurrentHashMap<>();
 
@@ -29,17 +30,21 @@ public final class Machines {
     public Machines(SwarmCluster cluster, FailoverTool tool, String... initOptions) {
         this.cluster = cluster;
         this.tool = tool;
-        AgentCluster joined = new AgentCluster(initOptions);
+        this.joined = new AgentCluster(initOptions);
         for (Dockerd engine : cluster.engines()) {
             if (tool == FailoverTool.HOLDFAST) {
-                // Use the default timeouts and policies.
-                agents.put(engine, joined.add(engine, ""));
-                tools.put(engine, agent(engine).process());
+                install(engine);
             } else {
                 startTool(engine);
             }
         }
         awaitVipOwner();
+    }
+
+    /** Runs {@code holdfast init} or {@code join} on the host, and starts its agent with the default settings. */
+    public void install(Dockerd engine) {
+        agents.put(engine, joined.add(engine, ""));
+        tools.put(engine, agent(engine).process());
     }
 
     /** Waits until exactly one host owns the VIP, and returns that host. */
@@ -128,23 +133,47 @@ public final class Machines {
         for (Dockerd engine : engines) {
             toolOf(engine).close();
             engine.kill();
-            // The namespace and its files survive, so remove what a real host would lose: its VIPs and runtime files.
+            // The namespace and its files survive, so remove what a real host would lose: its VIPs, routing rules
+            // and runtime files.
             Host host = engine.host();
             for (String address : List.of(AgentCluster.VIP, Examples.ADDRESS)) {
                 host.exec("ip", "addr", "flush", "dev", host.interfaceName(), "to", address);
             }
+            host.dropRoutingRules();
             host.exec("rm", "-rf", "run");
         }
     }
 
     /** Boots these hosts, and waits until their engines and tools run. */
     public void powerOn(List<Dockerd> engines) {
-        engines.forEach(engine -> engine.host().link().restore());
-        engines.forEach(engine -> engine.relaunch(cluster.lab()));
+        powerOnWithoutTool(engines);
         for (Dockerd engine : engines) {
             engine.awaitAnswer();
             launchTool(engine);
         }
         engines.forEach(this::awaitTool);
+    }
+
+    /** Boots these hosts up to the start of Docker, without waiting for it. */
+    public void powerOnWithoutTool(List<Dockerd> engines) {
+        engines.forEach(engine -> engine.host().link().restore());
+        if (tool == FailoverTool.HOLDFAST) {
+            engines.forEach(engine -> agent(engine).restoreQuarantine());
+        }
+        engines.forEach(engine -> engine.relaunch(cluster.lab()));
+    }
+
+    /** Boots a host that is off with a new disk, on which only Docker is installed, and waits until Docker is ready. */
+    public void powerOnWithNewDisk(Dockerd engine) {
+        engine.host()
+                .exec(
+                        "rm",
+                        "-rf",
+                        "state",
+                        "holdfast.conf",
+                        "holdfast.secret",
+                        engine.data().toString());
+        powerOnWithoutTool(List.of(engine));
+        engine.awaitReady();
     }
 }
