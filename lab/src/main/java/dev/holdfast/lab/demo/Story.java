@@ -2,6 +2,7 @@ package dev.holdfast.lab.demo;
 
 import static dev.holdfast.lab.AgentCluster.VIP;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import dev.holdfast.lab.AgentProcess;
 import dev.holdfast.lab.AlertReceiver;
 import dev.holdfast.lab.AlertReceiver.Message;
@@ -27,8 +28,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Predicate;
 
 /**
- * The demo's script, in which the README's cluster, with default settings, loses a cable and then two hosts. Each step
- * looks up where the VIP and the services are, because they may have moved on a busy machine. An unexpected outcome
+ * The demo's script, in which the README's cluster, with default settings, loses a cable, then two hosts, and
+ * then the network between its managers. Each step looks up where the VIP and the services are, because they may have moved on a busy machine. An unexpected outcome
  * throws a {@link LabException}, whereas durations are only displayed.
  */
 final class Story {
@@ -37,19 +38,24 @@ final class Story {
 
     private static final int PAGE_PORT = 9651;
 
+    /** The environment variable that marks the release of the catalog that is deployed during the partition. */
+    private static final String RELEASE = "RELEASE=2";
+
     private final Timeline timeline;
     private final List<Message> messages = new CopyOnWriteArrayList<>();
     private final SwarmCluster cluster;
     private final List<Dockerd> engines;
     private final Machines machines;
     private final Host client;
+    /** A second client, which ends up on the majority's side of the partition. */
+    private final Host farClient;
 
     /** Sets the cluster up. */
     Story(Lab lab, Timeline timeline) {
         this.timeline = timeline;
         timeline.print(
                 "Holdfast keeps a virtual IP (VIP) on a healthy host, and recovers a Docker Swarm from quorum loss.");
-        timeline.print("This demo takes about five minutes. The hosts are network namespaces, each with a real Docker"
+        timeline.print("This demo takes about ten minutes. The hosts are network namespaces, each with a real Docker"
                 + " engine.");
         timeline.print("Holdfast runs with its default timeouts. Lines that start with | are its actual output.");
 
@@ -58,6 +64,7 @@ final class Story {
         cluster = SwarmCluster.empty(lab, List.of("cube01", "cube02", "cube03"), List.of());
         engines = cluster.engines();
         client = lab.host("client");
+        farClient = lab.host("client2");
         timeline.event("The hosts form a Swarm with three managers. Deploying a small online shop.");
         Swarm.createNetwork(engines.getFirst(), Shop.NETWORK);
         Shop.open(engines, new Shop.Layout(engines.get(1), engines.get(1), engines.getFirst()));
@@ -81,21 +88,24 @@ final class Story {
         pin(engines.getFirst());
         awaitShop();
         showStatus(engines.getFirst());
-        try (Orders redis = new Orders(Store.REDIS, List.of(client));
-                Orders postgres = new Orders(Store.POSTGRES, List.of(client))) {
+        try (Orders redis = new Orders(Store.REDIS, List.of(client, farClient));
+                Orders postgres = new Orders(Store.POSTGRES, List.of(client, farClient))) {
             List<Orders> orders = List.of(redis, postgres);
             orders.forEach(written -> written.awaitWrites(LIMIT));
-            timeline.event("A client now writes orders to redis and postgres through " + VIP
-                    + ", and records every acknowledged write.");
+            timeline.event("Two clients now write orders to redis and postgres through " + VIP
+                    + ", and record every acknowledged write.");
             pullCable();
             bringBack(cutPower());
+            reconnect(partition());
 
-            timeline.chapter("5. Verify the client's orders");
+            timeline.chapter("7. Verify the deploy and the clients' orders");
+            verifyDeploy();
             orders.forEach(written -> written.awaitWrites(LIMIT));
             count(Store.REDIS, redis);
             count(Store.POSTGRES, postgres);
         }
-        timeline.chapter("The VIP failed over, the Swarm recovered automatically, and no acknowledged write was lost.");
+        timeline.chapter("The VIP failed over, the Swarm recovered automatically, and no deploy or acknowledged write"
+                + " was lost.");
     }
 
     /**
@@ -207,6 +217,88 @@ final class Story {
                                 .anyMatch(message -> !message.resolved().isEmpty())
                         && findOpenAlerts().isEmpty());
         showStatus(lost.getFirst());
+    }
+
+    /**
+     * Separates one manager and the gateway from the other two managers, deploys on their side, and returns the lone
+     * manager. The catalog runs on the majority's side, so that the lone manager has a reason to recover at once.
+     */
+    private Dockerd partition() {
+        timeline.chapter("5. Cut the network between the managers");
+        String catalog = awaitPage("/" + Shop.CATALOG, _ -> true);
+        Dockerd alone = engines.stream()
+                .filter(engine -> !engine.host().name().equals(catalog))
+                .findFirst()
+                .orElseThrow();
+        List<Dockerd> majority =
+                engines.stream().filter(engine -> !engine.equals(alone)).toList();
+        long forces = alone.forceCalls();
+        cluster.network()
+                .split(List.of(
+                        List.of(alone.host(), cluster.gateway(), client),
+                        List.of(majority.getFirst().host(), majority.getLast().host(), farClient)));
+        timeline.event(alone.host() + " can no longer reach " + names(majority) + ", which keep their quorum. To "
+                + alone.host() + ", this looks like another power failure. Each side has one client.");
+        Await.until("a forced recovery on " + alone.host(), LIMIT, () -> alone.forceCalls() > forces);
+        awaitPage("/" + Shop.CATALOG, alone.host().name()::equals);
+        Await.until("a quarantine on " + alone.host(), LIMIT, machines.agent(alone)::hasQuarantine);
+        timeline.event(alone.host() + " has forced a new cluster and serves the catalog. It has quarantined the other"
+                + " managers, so that Docker cannot tell them to delete their state.");
+
+        Dockerd leader = SwarmCluster.awaitLeader(majority, LIMIT);
+        List<String> update =
+                List.of("service", "update", "--detach", "--no-resolve-image", "--env-add", RELEASE, Shop.CATALOG);
+        // Retry, because the update fails during an election.
+        Await.until(
+                "the majority to accept a deploy", LIMIT, () -> leader.dockerSucceeds(update.toArray(String[]::new)));
+        timeline.command(leader.host().name(), "docker " + String.join(" ", update), "");
+        Await.until("the new release to run", LIMIT, () -> runsNewRelease(leader));
+        timeline.event("A new release of the catalog is running on the majority's side. The forced cluster does not"
+                + " have it.");
+        return alone;
+    }
+
+    private void reconnect(Dockerd alone) {
+        timeline.chapter("6. Repair the network");
+        Instant repaired = Instant.now();
+        cluster.network().restore();
+        timeline.event("The managers can reach each other again, and their agents compare the two clusters.");
+        awaitShop();
+        Await.until("the quarantine to end", LIMIT, () -> !machines.agent(alone).hasQuarantine());
+        timeline.event("The Swarm has one leader and three managers again, " + since(repaired)
+                + " after the network was repaired.");
+        Await.until(
+                "every critical alert to be resolved",
+                LIMIT,
+                () -> findOpenAlerts().isEmpty());
+        showStatus(alone);
+    }
+
+    private void verifyDeploy() {
+        Dockerd leader = cluster.awaitAllManagers(LIMIT);
+        JsonNode spec = Await.value(
+                "the definition of the catalog",
+                LIMIT,
+                () -> leader.get("/services/" + Shop.CATALOG).get("Spec"));
+        if (!isNewRelease(spec.path("TaskTemplate"))) {
+            throw new LabException("the deploy on the majority's side has been discarded");
+        }
+        Await.until("the new release to run", LIMIT, () -> runsNewRelease(leader));
+        timeline.event("The catalog is running the release that was deployed during the partition.");
+    }
+
+    private static boolean runsNewRelease(Dockerd manager) {
+        return manager.get("/tasks")
+                .valueStream()
+                .anyMatch(
+                        task -> task.at("/Status/State").asText().equals("running") && isNewRelease(task.path("Spec")));
+    }
+
+    private static boolean isNewRelease(JsonNode taskSpec) {
+        return taskSpec.at("/ContainerSpec/Env")
+                .valueStream()
+                .map(JsonNode::asText)
+                .anyMatch(RELEASE::equals);
     }
 
     private Set<String> findOpenAlerts() {
