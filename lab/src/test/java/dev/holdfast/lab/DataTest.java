@@ -115,8 +115,9 @@ class DataTest {
     }
 
     /**
-     * The quorum is lost during the restart delay of a replacement task, which a new leader then starts at once. The
-     * service logs the host of each start in a bind mount, which all hosts of the lab share.
+     * The quorum is lost during the restart delay of a replacement task, which a new leader then starts at once. Until
+     * then, the policy is observe, because a temporary pin would prevent the replacement. The service logs the host of
+     * each start in a bind mount, which all hosts of the lab share.
      */
     @ParameterizedTest
     @ValueSource(strings = {"m1", "w1"})
@@ -145,9 +146,12 @@ class DataTest {
                     scheduleOnlyOn(trial, target);
                     awaitStatus(trial.agent(survivor), ADVICE);
 
+                    trial.managers().forEach(engine -> trial.configure(engine, "heal.policy = observe"));
                     dataHost.host().link().cut();
                     Await.until("a replacement", SwarmTrial.RAFT, () -> hasDbTask(survivor, "ready"));
                     trial.manager(3).host().link().cut();
+                    trial.agent(survivor).awaitSwarmState("NO_LEADER", SwarmTrial.RAFT);
+                    trial.configure(survivor, "");
 
                     Await.until("db to wait for its host", SwarmTrial.REJOIN, () -> hasDbTask(survivor, "pending"));
                     Await.until("the replacement to end", SwarmTrial.REJOIN, () -> hasDbTask(survivor, "shutdown"));

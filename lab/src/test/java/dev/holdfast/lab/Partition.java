@@ -2,7 +2,6 @@ package dev.holdfast.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,8 +15,6 @@ import java.util.stream.Stream;
  * @param witness which sides can still reach the default gateway
  */
 record Partition(int first, int managers, Witness witness) implements SwarmTrial.Scenario {
-    private static final Duration OBSERVED = Duration.ofSeconds(60);
-
     /** The sides that can reach the witness. */
     enum Witness {
         WITH_FIRST("with the first side"),
@@ -125,7 +122,7 @@ record Partition(int first, int managers, Witness witness) implements SwarmTrial
                     .as("the services that were created during the partition")
                     .containsAll(made);
         } else {
-            observe(trial, made);
+            resolveConflict(trial, sides);
         }
         trial.waitOutDelay();
         trial.assertForces(healing().size());
@@ -139,19 +136,29 @@ record Partition(int first, int managers, Witness witness) implements SwarmTrial
         return hosts;
     }
 
-    /**
-     * Records the outcome of a split-brain in the report without asserting it, because the guarded policy makes no
-     * guarantee in that case.
-     */
-    private static void observe(SwarmTrial trial, List<String> made) {
-        SwarmTrial.pass(OBSERVED);
-        List<Dockerd> leaders = SwarmCluster.leaders(trial.managers());
-        List<String> lost = leaders.isEmpty()
-                ? List.of()
-                : made.stream()
-                        .filter(name -> !Swarm.services(leaders.getFirst()).contains(name))
-                        .toList();
-        trial.remark("the witness misled; " + OBSERVED.toSeconds() + " s after the repair: " + leaders.size()
-                + (leaders.size() == 1 ? " leader" : " leaders") + ", lost: " + (lost.isEmpty() ? "nothing" : lost));
+    /** Asserts that each side keeps its own change until the operator chooses one, here that of the second side. */
+    private static void resolveConflict(SwarmTrial trial, List<List<Dockerd>> sides) {
+        AgentProcess agent = trial.agent(trial.manager(1));
+        Await.until(
+                "the alert about the conflict",
+                SwarmTrial.REJOIN,
+                () -> agent.cluster().path("problems").findValuesAsText("code").contains("swarm-diverged"));
+        trial.waitOutDelay();
+        for (int side : List.of(0, 1)) {
+            String made = "made-meanwhile-on-side-" + (side + 1);
+            Await.until(
+                    "its side to list " + made,
+                    SwarmTrial.RAFT,
+                    () -> Swarm.services(sides.get(side).getFirst()).contains(made));
+        }
+        agent.command(
+                SwarmTrial.REJOIN,
+                "heal",
+                "keep",
+                sides.getLast().getFirst().host().name(),
+                "--yes");
+        trial.assertRecovered(Instant.now());
+        assertThat(trial.services()).contains("made-meanwhile-on-side-2").doesNotContain("made-meanwhile-on-side-1");
+        trial.remark("both sides were changed, and the operator kept the second");
     }
 }
