@@ -30,33 +30,6 @@ final class LosslessCluster {
 
     private static final String FIRST_RELEASE = "first";
 
-    /** The services use dnsrr because the lab's kernel may lack ip_vs. */
-    private static final String STACK = """
-            version: "3.8"
-            services:
-              %1$s:
-                image: %2$s
-                environment: { RELEASE: %3$s }
-                command:
-                  - sh
-                  - -ec
-                  - |
-                    mkdir -p /data /www/cgi-bin
-                    date >>/data/starts
-                    cat >/www/cgi-bin/write <<'END'
-                    #!/bin/sh
-                    echo "$$QUERY_STRING" >>/data/writes && printf '\\r\\n%%s' "$$QUERY_STRING"
-                    END
-                    chmod +x /www/cgi-bin/write
-                    exec httpd -f -h /www
-                stop_signal: KILL
-                networks: [backend]
-                volumes: [%4$s]
-                deploy: { endpoint_mode: dnsrr }
-            networks: { backend: { external: true } }
-            volumes: { data: {} }
-            """;
-
     /** The client that is on the forcing side of a partition. */
     final Host near;
     /** The client that is on the other side. */
@@ -185,15 +158,44 @@ final class LosslessCluster {
     }
 
     private void deploy(Dockerd manager, String service, String version) {
-        String volume = homes.containsKey(service) ? "\"data:/data\"" : "";
         String file = manager.host()
-                .write(service + ".yml", STACK.formatted(service, Dockerd.IMAGE, version, volume))
+                .write(service + ".yml", stackFile(service, version))
                 .toString();
         // Retry, because a deploy fails during an election, and if Holdfast updates the service at the same moment.
         Await.until(
                 manager.host() + " to accept a deploy of " + service,
                 LIMIT,
                 () -> manager.dockerSucceeds("stack", "deploy", "--resolve-image=never", "-c", file, service));
+    }
+
+    /** The services use dnsrr because the lab's kernel may lack ip_vs. */
+    private String stackFile(String service, String version) {
+        String volume = homes.containsKey(service) ? "\"data:/data\"" : "";
+        return """
+                version: "3.8"
+                services:
+                  %1$s:
+                    image: %2$s
+                    environment: { RELEASE: %3$s }
+                    command:
+                      - sh
+                      - -ec
+                      - |
+                        mkdir -p /data /www/cgi-bin
+                        date >>/data/starts
+                        cat >/www/cgi-bin/write <<'END'
+                        #!/bin/sh
+                        echo "$$QUERY_STRING" >>/data/writes && printf '\\r\\n%%s' "$$QUERY_STRING"
+                        END
+                        chmod +x /www/cgi-bin/write
+                        exec httpd -f -h /www
+                    stop_signal: KILL
+                    networks: [backend]
+                    volumes: [%4$s]
+                    deploy: { endpoint_mode: dnsrr }
+                networks: { backend: { external: true } }
+                volumes: { data: {} }
+                """.formatted(service, Dockerd.IMAGE, version, volume);
     }
 
     /** Returns a service as a manager sees it. Each service has a stack of the same name. */
