@@ -87,16 +87,15 @@ class LosslessOutageSoakTest {
         cluster.assertNothingLost();
     }
 
-    /** Follows the guide to replacing a host, while the other lost manager is still off. */
+    /** The operator replaces one lost manager while the other is still off. */
     @Test
     void lostHostIsReinstalledUnderItsOldAddress(Lab lab) {
         LosslessCluster cluster = LosslessCluster.ofThree(lab);
         Dockerd survivor = cluster.engine("m1");
         Dockerd reinstalled = cluster.engine("m2");
         loseTwoHosts(cluster);
-        for (String step : List.of("demote", "rm")) {
-            Await.until("docker node " + step, LIMIT, () -> survivor.dockerSucceeds("node", step, "m2"));
-        }
+        // Docker rejects the demotion of a manager that a forced recovery has removed from Raft, and does not need it.
+        Await.until("the old node to be removed", LIMIT, () -> survivor.dockerSucceeds("node", "rm", "m2"));
         cluster.machines.powerOnWithNewDisk(reinstalled);
         Swarm.join(survivor, reinstalled, "manager");
         Await.untilEqual("the reachable managers", LIMIT, () -> SwarmCluster.reachableManagers(survivor), 2);

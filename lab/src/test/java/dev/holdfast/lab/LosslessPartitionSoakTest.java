@@ -158,8 +158,11 @@ class LosslessPartitionSoakTest {
         List<Dockerd> majority = cluster.engines("m2 m3");
         cluster.machines.stopTool(worker);
         try (ReportForger forger = ReportForger.start(worker.host(), forcing.host(), SwarmCluster.hosts(majority))) {
+            // The forger only needs the agent's port to record the reports and to lie.
+            cluster.machines.startTool(worker);
             cluster.partition(Cut.TRUNK, List.of(forcing, worker));
             cluster.change(majority, MAJORITY);
+            cluster.machines.toolOf(worker).close();
             List<String> rules = forcing.host().routingRules();
             List<Instant> actions = forcing.disruptiveActions();
             for (ReportForger.Lie lie : ReportForger.Lie.values()) {

@@ -22,12 +22,12 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Consumer;
+import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * A process on a worker that uses the worker's cluster token to pose as managers. It records a real report of each
- * one, and later sends edited copies, which therefore have every field that a real report has. It does not know the
- * manager join token.
+ * A process on a worker that uses the worker's cluster token to pose as managers. It records a real heartbeat of each
+ * one, and later sends edited copies. When it is asked for a signed report, it makes one up, and signs it with the only
+ * proof of the manager join token that it has seen: the one in the request.
  */
 final class ReportForger implements AutoCloseable {
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -40,22 +40,47 @@ final class ReportForger implements AutoCloseable {
     /** What the forged reports claim about a lost manager. */
     enum Lie {
         /** A true report like this one would end the quarantine. */
-        OLD_LOG(swarm -> swarm.put("state", "NO_LEADER").put("lastLogIndex", 1).putNull("leaderId")),
+        OLD_LOG("NO_LEADER", 1),
         /** So would this one. */
-        LEFT_THE_SWARM(swarm -> swarm.put("state", "INACTIVE")
-                .putNull("nodeId")
-                .putNull("clusterId")
-                .putNull("leaderId")
-                .putNull("lastLogIndex")),
+        LEFT_THE_SWARM("INACTIVE", 1),
         /** A true report like this one would make the forced side yield. */
-        HAS_LEADER(swarm ->
-                swarm.put("state", "HAS_LEADER").put("lastLogIndex", 1_000_000).set("leaderId", swarm.get("nodeId")));
+        HAS_LEADER("HAS_LEADER", 1_000_000);
 
-        @SuppressWarnings("ImmutableEnumChecker") // The lambdas have no state.
-        private final Consumer<ObjectNode> edit;
+        private final String state;
+        private final long logIndex;
 
-        Lie(Consumer<ObjectNode> edit) {
-            this.edit = edit;
+        Lie(String state, long logIndex) {
+            this.state = state;
+            this.logIndex = logIndex;
+        }
+
+        String heartbeat(JsonNode recorded) {
+            JsonNode forged = recorded.deepCopy();
+            ObjectNode swarm = forged.withObject("/body/report/swarm");
+            swarm.put("state", state).put("lastLogIndex", logIndex);
+            swarm.set("leaderId", this == HAS_LEADER ? swarm.get("nodeId") : swarm.nullNode());
+            return forged.toString();
+        }
+
+        String signedReport(JsonNode recorded, JsonNode request) {
+            JsonNode swarm = recorded.at("/body/report/swarm");
+            String side = """
+                    {"leaderId": %s, "contents": {"digest": 1, "objects": {}}, "stateful": {}}""".formatted(swarm.get("nodeId"));
+            String report = """
+                    {"host": %s, "nodeId": %s, "addresses": [%s], "hasDiscardedState": %s, "epoch": 0,
+                     "logEnd": {"term": %5$d, "index": %5$d}, "members": [], "side": %6$s, "forks": [], "decision": null}
+                    """.formatted(
+                            recorded.at("/body/report/agent"),
+                            swarm.get("nodeId"),
+                            swarm.get("nodeAddress"),
+                            this == LEFT_THE_SWARM,
+                            logIndex,
+                            this == HAS_LEADER ? side : "null");
+            // Let the codec compress the document.
+            JsonNode document = parse(PeerCodec.encode(new PeerReply.Notes(new PeerReply.Document(report))))
+                    .at("/body/events");
+            return """
+                    {"type": "Attested", "body": {"report": %s, "proof": %s}}""".formatted(document, request.at("/body/proof"));
         }
     }
 
@@ -87,11 +112,16 @@ final class ReportForger implements AutoCloseable {
         return new ReportForger(worker, victims, process);
     }
 
-    /** Starts telling this lie, and waits until the target has answered it for each victim. */
+    /** Starts telling this lie, and waits until the target has received it in heartbeats and in a signed report. */
     void tell(Lie lie) {
         worker.write(LIE_FILE + ".new", lie.name());
         worker.exec("mv", LIE_FILE + ".new", LIE_FILE);
         victims.forEach(victim -> process.awaitLine(delivered(lie, victim.name()), Await.LIMIT));
+        process.awaitLine(signed(lie), Await.LIMIT);
+    }
+
+    private static String signed(Lie lie) {
+        return "signed " + lie;
     }
 
     private static String delivered(Lie lie, String victim) {
@@ -119,24 +149,23 @@ final class ReportForger implements AutoCloseable {
         System.out.println(RECORDED);
         Await.until("the first lie", LosslessCluster.LIMIT.multipliedBy(3), () -> Files.exists(Path.of(LIE_FILE)));
 
-        Map<String, String> forged = new ConcurrentHashMap<>();
+        AtomicReference<Lie> current = new AtomicReference<>(readLie());
         Map<String, PeerChannel> channels = new LinkedHashMap<>();
         for (String victim : victims) {
             // The target dials this host's usual port, where the first victim now seems to answer.
             PeerChannel channel = listen(
                     victim,
                     PORT + channels.size(),
-                    (_, request) -> isReport(parse(request)) ? forged.getOrDefault(victim, NO_ANSWER) : NO_ANSWER);
+                    (_, request) -> answer(parse(request), current.get(), recorded.get(victim)));
             channel.connect(List.of(new InetSocketAddress(InetAddress.ofLiteral(arguments[2]), PORT)));
             channels.put(victim, channel);
         }
         for (long round = 0; round < LosslessCluster.LIMIT.multipliedBy(3).dividedBy(PERIOD); round++) {
-            Lie lie = Lie.valueOf(Files.readString(Path.of(LIE_FILE)));
+            Lie lie = readLie();
+            current.set(lie);
             channels.forEach((victim, channel) -> {
-                JsonNode report = recorded.get(victim).deepCopy();
-                lie.edit.accept(report.withObject("/body/report/swarm"));
-                forged.put(victim, report.toString());
-                PeerChannel.ChannelResponse response = channel.request(arguments[1], report.toString(), PERIOD);
+                PeerChannel.ChannelResponse response =
+                        channel.request(arguments[1], lie.heartbeat(recorded.get(victim)), PERIOD);
                 // The target only answers with its own report if it has understood the forged one.
                 boolean understood =
                         response instanceof PeerChannel.ChannelResponse.Success(String body) && isReport(parse(body));
@@ -144,6 +173,18 @@ final class ReportForger implements AutoCloseable {
             });
             Thread.sleep(PERIOD);
         }
+    }
+
+    private static Lie readLie() throws IOException {
+        return Lie.valueOf(Files.readString(Path.of(LIE_FILE)));
+    }
+
+    private static String answer(JsonNode request, Lie lie, JsonNode recorded) {
+        if (request.path("type").asText().equals("Attest")) {
+            System.out.println(signed(lie));
+            return lie.signedReport(recorded, request);
+        }
+        return isReport(request) ? lie.heartbeat(recorded) : NO_ANSWER;
     }
 
     private static PeerChannel listen(String name, int port, PeerChannel.PeerHandler handler)
