@@ -2,13 +2,13 @@ package dev.holdfast.agent.cli;
 
 import dev.holdfast.agent.api.commands.PinHandler;
 import dev.holdfast.agent.api.control.ControlClient;
-import dev.holdfast.agent.api.control.ControlServer;
 import dev.holdfast.agent.runtime.ControlException;
 import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.config.report.Suggestions;
 import dev.holdfast.swarm.core.cluster.Excerpt;
 import dev.holdfast.swarm.core.data.PinCandidate;
 import dev.holdfast.swarm.core.data.PinCandidate.Status;
+import dev.holdfast.swarm.docker.DockerUserPins;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,13 +32,17 @@ import picocli.CommandLine.ParseResult;
  * agent add the constraints.
  */
 record PinCommand(Output output) implements Subcommand {
-    /** Allows for several Docker requests by the agent, each of which can take 20 s during a leader election. */
-    private static final Duration TIMEOUT = Duration.ofMinutes(2);
+    /**
+     * Allows for several Docker requests by the agent, each of which can take 20 s during a leader election, and for
+     * the restart of a task.
+     */
+    private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
     private static final String SIDE_EFFECTS = """
-            A pin keeps a service on the host that has its data. It does not restart running tasks, but has these side effects:
+            A pin keeps a service on the host that has its data. It has these side effects:
+            - Swarm may restart the service, for example if it was deployed with --with-registry-auth. Services are therefore pinned one at a time.
             - The service is down whenever its host is down.
-            - The next 'docker service rollback' removes the pin instead of reverting your last update.
+            - The next 'docker service rollback' no longer reverts your last update, and may remove the pin instead.
             - A job that is waiting for its next run may run immediately.
             """;
 
@@ -48,7 +52,7 @@ record PinCommand(Output output) implements Subcommand {
                 .paragraph("A pin is a placement constraint that prevents Swarm from moving a service away from its"
                         + " volumes. Without SERVICE or --all, the command only lists the services that are at risk."
                         + " Run it on a manager.")
-                .paragraph("Pinning does not restart running tasks, but a pinned service is down whenever its host"
+                .paragraph("Pinning may restart a service, and a pinned service is down whenever its host"
                         + " is down. Add the printed constraints to your stack file, because the next 'docker stack"
                         + " deploy' removes them otherwise.")
                 .example("List the services that are at risk", "sudo holdfast pin")
@@ -92,9 +96,9 @@ record PinCommand(Output output) implements Subcommand {
                 output.out().println("To pin " + names(selected) + ", run: sudo holdfast pin --all");
             } else if (parsed.hasMatchedOption("--yes")
                     || output.terminal().confirm("Pin " + names(selected) + "?", /* defaultAnswer= */ false)) {
-                List<PinCandidate> pinned = pin(selected, agent);
-                missingFromStackFile.addAll(pinned);
-                result = pinned.equals(selected) ? ExitCode.DONE : ExitCode.FAILED;
+                Pinned pinned = pin(selected, agent);
+                missingFromStackFile.addAll(pinned.services());
+                result = pinned.complete() ? ExitCode.DONE : ExitCode.FAILED;
             } else {
                 return output.reportFailure("nothing was pinned; answer yes at the prompt, or use --yes");
             }
@@ -163,7 +167,7 @@ record PinCommand(Output output) implements Subcommand {
                         String.join(", ", service.hosts()),
                         Excerpt.join(", ", service.details().data())));
         output.out()
-                .println("After a reboot, crash or update, Swarm could start these"
+                .println("After a crash, an update or a drain, Swarm could start these"
                         + " services on another host, without their data:\n");
         output.out().println(TextFormat.table(List.of("SERVICE", "HOST", "DATA"), rows));
         output.out()
@@ -213,22 +217,43 @@ record PinCommand(Output output) implements Subcommand {
         output.out().flush();
     }
 
-    /** Returns the services that were pinned. A failure does not stop the remaining pins. */
-    private List<PinCandidate> pin(List<PinCandidate> services, ControlClient agent) {
+    /**
+     * Returns the services that were pinned. A failure does not stop the remaining pins, but a service that has not
+     * come back from a restart does, so that the command never takes down more than one.
+     */
+    private Pinned pin(List<PinCandidate> services, ControlClient agent) {
         List<PinCandidate> pinned = new ArrayList<>();
         for (PinCandidate service : services) {
             try {
-                agent.send("pin", PinHandler.Request.of(service), ControlServer.Empty.class);
-                output.out()
-                        .println("Pinned " + service.name() + " to "
-                                + service.hosts().getFirst() + ".");
+                var outcome = agent.send("pin", PinHandler.Request.of(service), DockerUserPins.Outcome.class);
                 pinned.add(service);
+                printOutcome(service, outcome);
+                if (outcome.unfinished()) {
+                    return new Pinned(pinned, /* complete= */ false);
+                }
             } catch (ControlException e) {
                 output.reportFailure("could not pin " + service.name() + ": " + e.getMessage());
             }
             output.out().flush();
         }
-        return pinned;
+        return new Pinned(pinned, pinned.equals(services));
+    }
+
+    private record Pinned(List<PinCandidate> services, boolean complete) {}
+
+    private void printOutcome(PinCandidate service, DockerUserPins.Outcome outcome) {
+        String name = service.name();
+        output.out()
+                .println("Pinned " + name + " to " + service.hosts().getFirst() + "."
+                        + (outcome.restarted() ? " Swarm has restarted it." : ""));
+        if (outcome.keepsStopFirst()) {
+            output.out().println("The update order of " + name + " stays stop-first until you deploy it again.");
+        }
+        if (outcome.unfinished()) {
+            output.reportFailure("stopped, because " + name
+                    + " is not running again yet; check it with docker service ps --no-trunc " + name
+                    + ", and then run this command again");
+        }
     }
 
     /** Prints stack file snippets. They include all constraints of a service, so they can replace the existing list. */

@@ -1,5 +1,7 @@
 package dev.holdfast.agent.cli;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.holdfast.agent.api.commands.PinHandler;
 import dev.holdfast.agent.api.control.ControlServer;
 import dev.holdfast.agent.api.control.RunDir;
@@ -7,6 +9,7 @@ import dev.holdfast.agent.monitoring.status.GoldenFile;
 import dev.holdfast.agent.runtime.ControlException;
 import dev.holdfast.swarm.core.data.PinCandidate;
 import dev.holdfast.swarm.core.data.PinCandidate.Status;
+import dev.holdfast.swarm.docker.DockerUserPins;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -19,6 +22,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Compares whole sessions of {@code holdfast pin}, against a control socket with a fixed list of services. */
 class PinCommandTest {
@@ -33,10 +38,14 @@ class PinCommandTest {
             service("shop_search", Status.UPDATING, "cube03"),
             service("shop_web", Status.SAFE));
 
+    private static final DockerUserPins.Outcome UNDISTURBED =
+            new DockerUserPins.Outcome(/* restarted= */ false, /* unfinished= */ false, /* keepsStopFirst= */ false);
+
     @TempDir
     private Path directory;
 
     private final List<String> pinned = new CopyOnWriteArrayList<>();
+    private volatile DockerUserPins.Outcome outcomeOfGrafana = UNDISTURBED;
 
     private static PinCandidate service(String name, Status status, String... hosts) {
         Optional<String> stack =
@@ -54,15 +63,18 @@ class PinCommandTest {
                 new PinCandidate.Details(stack, List.of(name + "_data"), /* startFirst= */ name.equals("grafana")));
     }
 
-    @Test
-    void printsSessions() throws IOException {
-        Map<String, ControlServer.Handler> handlers = Map.of(
+    private Map<String, ControlServer.Handler> handlers() {
+        return Map.of(
                 "pin-list",
                 _ -> new PinHandler.ListResponse(SERVICES),
                 "pin",
                 ControlServer.Handler.of(PinHandler.Request.class, this::pin));
+    }
+
+    @Test
+    void printsSessions() throws IOException {
         try (RunDir runDir = RunDir.acquire(directory);
-                ControlServer _ = ControlServer.open(runDir, handlers)) {
+                ControlServer _ = ControlServer.open(runDir, handlers())) {
             String sessions = Stream.of(
                             "pin --yes",
                             "pin --all --yes",
@@ -78,12 +90,28 @@ class PinCommandTest {
         }
     }
 
-    private ControlServer.Empty pin(PinHandler.Request request) throws ControlException {
+    private DockerUserPins.Outcome pin(PinHandler.Request request) throws ControlException {
         if (request.status() == Status.UPDATING) {
             throw new ControlException("the service has changed in the meantime; run the command again");
         }
         pinned.add(request.serviceId() + " " + request.constraint());
-        return new ControlServer.Empty();
+        return request.serviceId().equals("grafana") ? outcomeOfGrafana : UNDISTURBED;
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, DONE, 2", "true, FAILED, 1"})
+    void pinsTheNextServiceOnlyOnceARestartedOneRunsAgain(boolean unfinished, ExitCode exit, int pins)
+            throws IOException {
+        outcomeOfGrafana = new DockerUserPins.Outcome(/* restarted= */ true, unfinished, /* keepsStopFirst= */ false);
+        try (RunDir runDir = RunDir.acquire(directory);
+                ControlServer _ = ControlServer.open(runDir, handlers())) {
+            assertThat(run("pin --all --yes"))
+                    .containsSubsequence(
+                            "Swarm may restart the service",
+                            "Pinned grafana to cube01. Swarm has restarted it.",
+                            "=> " + exit);
+            assertThat(pinned).hasSize(pins);
+        }
     }
 
     private String run(String command) {

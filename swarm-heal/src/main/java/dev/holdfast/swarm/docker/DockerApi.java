@@ -149,9 +149,16 @@ record DockerApi(DockerConnection client, Duration timeout) {
         return updateWithOptions(path, "", /* always= */ false, change);
     }
 
-    /** Writes the spec of a Swarm object back unchanged, which only adds an entry to the Raft log. */
-    ApiReply<String> rewrite(String path) {
-        return updateWithOptions(path, "", /* always= */ true, _ -> {});
+    /**
+     * Writes the Swarm's spec back unchanged, which only adds an entry to the Raft log. Raft records on disk that an
+     * entry is committed when it writes the next one, and forcing a new cluster discards the entries that are not
+     * marked as committed ({@code loadAndStart} in SwarmKit).
+     *
+     * <p>No other object would do. Rewriting a service overwrites the spec that a rollback restores, and rewriting a
+     * node makes Swarm replace the outdated tasks of global services.
+     */
+    ApiReply<String> flushRaftLog() {
+        return updateWithOptions("/swarm", "", /* always= */ true, _ -> {});
     }
 
     /** Like {@link #update} for a service, which keeps its registry credentials for private images. */

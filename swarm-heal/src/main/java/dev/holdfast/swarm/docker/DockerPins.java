@@ -19,7 +19,27 @@ final class DockerPins {
         String label() {
             return SwarmService.PIN_LABEL + "." + unsafe;
         }
+
+        void apply(ObjectNode spec) {
+            if (text(spec.path("UpdateConfig"), field).equals(unsafe)) {
+                spec.withObject("/UpdateConfig").put(field, safe);
+                spec.withObject("/Labels").put(label(), "suspended");
+            }
+        }
+
+        boolean isAppliedTo(ObjectNode spec) {
+            return spec.path("Labels").has(label());
+        }
+
+        void undo(ObjectNode spec) {
+            if (isAppliedTo(spec)) {
+                spec.withObject("/Labels").remove(label());
+                spec.withObject("/UpdateConfig").put(field, unsafe);
+            }
+        }
     }
+
+    private static final UpdateOverride STOP_FIRST = new UpdateOverride("Order", "start-first", "stop-first");
 
     /**
      * Swarm treats adding a pin as a service update, and two update settings would defeat the pin. With
@@ -27,9 +47,8 @@ final class DockerPins {
      * {@code rollback}, the first failed task would remove the pin. See {@code Updater.updateTask} and
      * {@code Updater.Run} in SwarmKit.
      */
-    private static final List<UpdateOverride> OVERRIDES_WHILE_PINNED = List.of(
-            new UpdateOverride("Order", "start-first", "stop-first"),
-            new UpdateOverride("FailureAction", "rollback", "pause"));
+    private static final List<UpdateOverride> OVERRIDES_WHILE_PINNED =
+            List.of(STOP_FIRST, new UpdateOverride("FailureAction", "rollback", "pause"));
 
     private DockerPins() {}
 
@@ -38,17 +57,49 @@ final class DockerPins {
         removePin(spec);
         spec.withObject("/Labels").put(SwarmService.PIN_LABEL, host);
         spec.withArray("/TaskTemplate/Placement/Constraints").add(SwarmService.constraintFor(host));
-        for (UpdateOverride setting : OVERRIDES_WHILE_PINNED) {
-            if (text(spec.path("UpdateConfig"), setting.field()).equals(setting.unsafe())) {
-                spec.withObject("/UpdateConfig").put(setting.field(), setting.safe());
-                spec.withObject("/Labels").put(setting.label(), "suspended");
-            }
+        OVERRIDES_WHILE_PINNED.forEach(setting -> setting.apply(spec));
+    }
+
+    /**
+     * Replaces the update order {@code start-first}, and returns whether the spec had it. Changing a constraint may
+     * restart a task (see {@link ServiceRollout}), and the new task would then start beside the old one.
+     */
+    static boolean suspendStartFirst(ObjectNode spec) {
+        STOP_FIRST.apply(spec);
+        return STOP_FIRST.isAppliedTo(spec);
+    }
+
+    /** Undoes {@link #suspendStartFirst}, unless a temporary pin still needs it. */
+    static void restoreStartFirst(ObjectNode spec) {
+        if (!spec.path("Labels").has(SwarmService.PIN_LABEL)) {
+            STOP_FIRST.undo(spec);
+        }
+    }
+
+    /**
+     * Removes only the constraint of a pin that has suspended {@code start-first}, and returns true. Removes any other
+     * pin completely, and returns false.
+     */
+    static boolean beginRemoval(ObjectNode spec) {
+        if (!STOP_FIRST.isAppliedTo(spec)) {
+            removePin(spec);
+            return false;
+        }
+        removeConstraint(spec, SwarmService.constraintFor(text(spec.path("Labels"), SwarmService.PIN_LABEL)));
+        return true;
+    }
+
+    /** Removes the rest of a pin after {@link #beginRemoval}. An identical constraint that is left is the user's. */
+    static void finishRemoval(ObjectNode spec) {
+        OVERRIDES_WHILE_PINNED.forEach(setting -> setting.undo(spec));
+        if (spec.path("Labels") instanceof ObjectNode labels) {
+            labels.remove(SwarmService.PIN_LABEL);
         }
     }
 
     /** Returns whether a pin has replaced the update order {@code start-first} of the service with these labels. */
     static boolean suspendsStartFirst(Map<String, String> labels) {
-        return labels.containsKey(OVERRIDES_WHILE_PINNED.getFirst().label());
+        return labels.containsKey(STOP_FIRST.label());
     }
 
     /** Undoes {@link #addPin}. */
@@ -56,12 +107,7 @@ final class DockerPins {
         if (!(spec.path("Labels") instanceof ObjectNode labels)) {
             return;
         }
-        for (UpdateOverride setting : OVERRIDES_WHILE_PINNED) {
-            if (labels.has(setting.label())) {
-                labels.remove(setting.label());
-                spec.withObject("/UpdateConfig").put(setting.field(), setting.unsafe());
-            }
-        }
+        OVERRIDES_WHILE_PINNED.forEach(setting -> setting.undo(spec));
         JsonNode pinnedHost = labels.remove(SwarmService.PIN_LABEL);
         if (pinnedHost != null) {
             removeConstraint(spec, SwarmService.constraintFor(pinnedHost.asText()));

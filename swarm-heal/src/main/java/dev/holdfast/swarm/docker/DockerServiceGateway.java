@@ -40,6 +40,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * Implements {@link ServiceGateway} with the Docker HTTP API. It converts services to Holdfast's model, and
@@ -52,6 +53,9 @@ public final class DockerServiceGateway implements ServiceGateway {
 
     /** The timeout of {@link #keepVolumes}. It is short because the repair of the Swarm waits for these calls. */
     private static final Duration KEEP_VOLUMES_TIMEOUT = Duration.ofSeconds(5);
+
+    /** How long {@link #unpin} waits for Swarm to decide on the tasks, which normally takes milliseconds. */
+    private static final Duration UNPIN_TIMEOUT = Duration.ofSeconds(3);
 
     private final DockerApi api;
     private final DaemonInspector daemonInspector;
@@ -81,7 +85,16 @@ public final class DockerServiceGateway implements ServiceGateway {
 
     @Override
     public ApiReply<String> unpin(String serviceId) {
-        return api.updateService(serviceId, DockerPins::removePin);
+        AtomicBoolean startsFirst = new AtomicBoolean();
+        ApiReply<String> reply = api.updateService(serviceId, spec -> startsFirst.set(DockerPins.beginRemoval(spec)));
+        if (!startsFirst.get() || !(reply instanceof ApiReply.Ok<String>)) {
+            return reply;
+        }
+        // The pin's label stays until the update order is restored, so that an interrupted removal is repeated.
+        if (!ServiceRollout.await(new ServiceRollout(api, serviceId)::isUpToDate, UNPIN_TIMEOUT)) {
+            return new ApiReply.Failed<>(ConnectionFault.NO_ANSWER, "Swarm is still replacing the service's tasks");
+        }
+        return api.updateService(serviceId, DockerPins::finishRemoval);
     }
 
     @Override

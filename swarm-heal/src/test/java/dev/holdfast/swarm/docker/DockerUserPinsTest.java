@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.swarm.core.cluster.ApiReply;
+import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -31,22 +32,23 @@ class DockerUserPinsTest {
 
     @ParameterizedTest
     @ValueSource(ints = {200, 500})
-    void rewritesNodeAfterPinAndToleratesFailure(int statusOfSecondWrite) throws Exception {
+    void flushesRaftLogAfterPinAndToleratesFailure(int statusOfSecondWrite) throws Exception {
         StubDockerServer docker = new StubDockerServer();
         try {
+            docker.respond("/tasks", 200, "[]");
             docker.respond("/services/db", 200, "{\"Version\": {\"Index\": 7}, \"Spec\": {}}");
-            docker.respond("/nodes/m1", 200, "{\"Version\": {\"Index\": 3}, \"Spec\": {\"Role\": \"manager\"}}");
-            docker.respond("/nodes/m1/update", statusOfSecondWrite, "{}");
+            docker.respond("/swarm", 200, "{\"Version\": {\"Index\": 3}, \"Spec\": {\"Name\": \"default\"}}");
+            docker.respond("/swarm/update", statusOfSecondWrite, "{}");
 
-            var reply = new DockerUserPins(docker.client()).addConstraint("db", "node.hostname==a", "m1");
+            var reply = new DockerUserPins(docker.client()).addConstraint("db", "node.hostname==a", Duration.ZERO);
 
-            assertThat(reply).isInstanceOf(ApiReply.Ok.class);
+            assertThat(reply).isEqualTo(new ApiReply.Ok<>(new DockerUserPins.Outcome(false, false, false)));
             assertThat(docker.requests())
                     .filteredOn(request -> request.startsWith("POST"))
                     .containsExactly(
                             "POST /services/db/update?version=7&registryAuthFrom=spec "
                                     + "{\"TaskTemplate\":{\"Placement\":{\"Constraints\":[\"node.hostname==a\"]}}}",
-                            "POST /nodes/m1/update?version=3 {\"Role\":\"manager\"}");
+                            "POST /swarm/update?version=3 {\"Name\":\"default\"}");
         } finally {
             docker.stop();
         }

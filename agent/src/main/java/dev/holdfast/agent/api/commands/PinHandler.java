@@ -14,6 +14,7 @@ import dev.holdfast.swarm.core.world.TaskMap;
 import dev.holdfast.swarm.docker.DockerConnection;
 import dev.holdfast.swarm.docker.DockerUserPins;
 import dev.holdfast.swarm.loop.Reconciler;
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -28,6 +29,9 @@ import org.slf4j.LoggerFactory;
  */
 public record PinHandler(SwarmSupervisor swarm) {
     private static final Logger LOG = LoggerFactory.getLogger(PinHandler.class);
+
+    /** How long to wait for a task that a pin has restarted. */
+    private static final Duration RESTART_TIMEOUT = Duration.ofMinutes(1);
 
     /** The result of {@code pin-list}: all services, sorted by name. */
     public record ListResponse(List<PinCandidate> services) {}
@@ -67,7 +71,7 @@ public record PinHandler(SwarmSupervisor swarm) {
     }
 
     /** Pins a service. It is looked up again first, because it may have moved while the user was at the prompt. */
-    private ControlServer.Empty pin(Request request) throws ControlException {
+    private DockerUserPins.Outcome pin(Request request) throws ControlException {
         Reconciler reconciler = swarm.requireReconciler();
         PinCandidate service = list(reconciler).stream()
                 .filter(candidate ->
@@ -79,11 +83,8 @@ public record PinHandler(SwarmSupervisor swarm) {
         if (reconciler.world().hasLeftoverContainer(service.id())) {
             throw new ControlException(Reason.CONTAINER_LEFT_RUNNING.text() + ". For details, run: holdfast status");
         }
-        require(docker(reconciler)
-                .addConstraint(
-                        service.id(),
-                        request.constraint(),
-                        reconciler.world().nodeId().orElseThrow()));
+        DockerUserPins.Outcome outcome =
+                require(docker(reconciler).addConstraint(service.id(), request.constraint(), RESTART_TIMEOUT));
         LOG.info(
                 "Swarm: pinned service {} with the constraint {} at the operator's request",
                 service.name(),
@@ -91,7 +92,7 @@ public record PinHandler(SwarmSupervisor swarm) {
         // Refresh the agent's view of the services, so that the status immediately stops reporting this one as
         // unpinned.
         reconciler.query(new Query.ListServices());
-        return new ControlServer.Empty();
+        return outcome;
     }
 
     private static void requireLeader(SwarmState state) throws ControlException {

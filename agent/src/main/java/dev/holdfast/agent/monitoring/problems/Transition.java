@@ -54,7 +54,8 @@ public record Transition(Problem problem, Finding finding, boolean returned, Dur
             return over;
         }
         if (finding.is(Trait.SERVICE_FAULT)) {
-            return over.filter(_ -> isRunning(subject, report));
+            // A service that has started without its data is running, but not normally.
+            return over.filter(_ -> isRunning(subject, report) && !hasLeftDataBehind(subject, report));
         }
         return switch (finding.code()) {
             case DOCKER_DOWN -> over.filter(_ -> isInWorkingSwarm(subject, report));
@@ -71,6 +72,13 @@ public record Transition(Problem problem, Finding finding, boolean returned, Dur
                 .filter(ServiceList::current)
                 .flatMap(list -> list.services().stream())
                 .anyMatch(service -> service.name().equals(name) && service.state() == ServiceList.State.RUNNING);
+    }
+
+    private static boolean hasLeftDataBehind(String name, ClusterReport report) {
+        return report.findings()
+                .anyMatch(finding -> finding.code() == FindingCode.DATA_LEFT_BEHIND
+                        && finding.isProblem()
+                        && finding.subject().equals(name));
     }
 
     private static boolean isInWorkingSwarm(String name, ClusterReport report) {

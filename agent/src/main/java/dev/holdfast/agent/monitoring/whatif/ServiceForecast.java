@@ -1,6 +1,7 @@
 package dev.holdfast.agent.monitoring.whatif;
 
 import dev.holdfast.swarm.core.cluster.Placements;
+import dev.holdfast.swarm.core.data.PinCandidate;
 import dev.holdfast.swarm.core.reason.LabeledEnum;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,9 +37,11 @@ public record ServiceForecast(String name, Outcome outcome, String text) {
      *
      * @param keepsQuorum whether the Swarm would keep its quorum
      * @param recovered whether Holdfast would restore a lost quorum
+     * @param pinsOnHostLoss whether the agent of a surviving manager would pin the services of a lost host
      */
-    static List<ServiceForecast> of(Placements placements, SimulatedLoss loss, boolean keepsQuorum, boolean recovered) {
-        Rescheduler rescheduler = new Rescheduler(placements, loss, keepsQuorum, recovered);
+    static List<ServiceForecast> of(
+            Placements placements, SimulatedLoss loss, boolean keepsQuorum, boolean recovered, boolean pinsOnHostLoss) {
+        Rescheduler rescheduler = new Rescheduler(placements, loss, keepsQuorum, recovered, pinsOnHostLoss);
         List<ServiceForecast> forecasts = new ArrayList<>();
         for (Placements.Service service : placements.services()) {
             int tasks = service.nodeIds().size();
@@ -68,14 +71,21 @@ public record ServiceForecast(String name, Outcome outcome, String text) {
         private final List<Placements.Node> survivingNodes;
         private final boolean keepsQuorum;
         private final boolean recovered;
+        private final boolean pinsOnHostLoss;
         private Placements placements;
 
-        Rescheduler(Placements placements, SimulatedLoss loss, boolean keepsQuorum, boolean recovered) {
+        Rescheduler(
+                Placements placements,
+                SimulatedLoss loss,
+                boolean keepsQuorum,
+                boolean recovered,
+                boolean pinsOnHostLoss) {
             this.survivingNodes = placements.nodes().stream()
                     .filter(node -> !loss.isLost(node.id()))
                     .toList();
             this.keepsQuorum = keepsQuorum;
             this.recovered = recovered;
+            this.pinsOnHostLoss = pinsOnHostLoss;
             this.placements = placements;
         }
 
@@ -96,10 +106,13 @@ public record ServiceForecast(String name, Outcome outcome, String text) {
             if (!keepsQuorum && !recovered) {
                 return create(service, Outcome.NO_LEADER, "is down until the Swarm has a leader again.");
             }
-            // Swarm itself reschedules a service away from its local volumes. Only a recovery adds a pin to prevent
-            // that.
+            // Swarm itself reschedules a service away from its local volumes. A pin prevents that, unless the
+            // service has data on several hosts. Outside of a recovery, an entry point gets no pin either.
             boolean wouldLeaveData = service.spec().canMoveAwayFromData();
-            if (recovered && wouldLeaveData) {
+            boolean waitsForHost = pinsOnHostLoss
+                    && !PinCandidate.isEntryPoint(service.spec())
+                    && Set.copyOf(service.nodeIds()).size() == 1;
+            if ((recovered || waitsForHost) && wouldLeaveData) {
                 return create(
                         service, Outcome.WAITS, "is down until its host returns, because its data is on that host.");
             }

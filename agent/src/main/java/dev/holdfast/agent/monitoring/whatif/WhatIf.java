@@ -7,6 +7,7 @@ import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.config.TrackerKind;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.Placements;
+import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import java.util.ArrayList;
@@ -70,10 +71,20 @@ public record WhatIf(
         Optional<List<ServiceForecast>> services = Optional.empty();
         if (swarm.isPresent() && placements.isPresent()) {
             boolean recovered = healing.filter(HealingForecast::heals).isPresent();
-            services = Optional.of(ServiceForecast.of(placements.get(), loss, !losesQuorum, recovered));
+            services = Optional.of(
+                    ServiceForecast.of(placements.get(), loss, !losesQuorum, recovered, pinsOnHostLoss(cluster, loss)));
         }
         List<String> notes = List.copyOf(collectNotes(cluster, loss, managers, placements.isPresent()));
         return new WhatIf(lost, addresses, swarm, healing, services, notes);
+    }
+
+    /** Returns whether a surviving manager has an agent whose policy lets it pin the services of the lost hosts. */
+    private static boolean pinsOnHostLoss(ClusterReport cluster, SimulatedLoss loss) {
+        return cluster.agents().stream()
+                .filter(agent -> agent.isResponding() && !loss.isLost(agent.name()))
+                .flatMap(agent -> agent.swarm().stream())
+                .anyMatch(swarm ->
+                        swarm.is(SwarmState.HAS_LEADER) && swarm.policy().repairsAutomatically());
     }
 
     /** Returns the agents that would own a VIP after the loss. */

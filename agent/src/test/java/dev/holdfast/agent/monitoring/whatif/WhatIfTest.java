@@ -240,11 +240,32 @@ class WhatIfTest {
     }
 
     @Test
-    void pinsStatefulServiceToItsHostOnlyAfterRecovery() {
+    void keepsStatefulServiceWithItsHostUnlessThePolicyIsObserve() {
         addServiceOnA(spec("db", 1, /* localData= */ true, /* oneShot= */ false));
         assertThat(text(lose("a b"))).contains("db is down until its host returns");
-        assertThat(text(lose("a"))).contains("another node without its data");
+        assertThat(text(lose("a"))).contains("db is down until its host returns");
         assertThat(text(lose("a b gateway"))).contains("db is down until the Swarm has a leader");
+
+        onAllHosts("/swarm", swarm -> swarm.put("policy", "observe"));
+        assertThat(text(lose("a"))).contains("db restarts on another node without its data");
+    }
+
+    @Test
+    void movesStatefulEntryPointUnlessTheSwarmIsRecovered() {
+        SwarmService db = spec("dns", 1, /* localData= */ true, /* oneShot= */ false);
+        addServiceOnA(new SwarmService(
+                db.id(),
+                db.name(),
+                db.mode(),
+                db.labels(),
+                List.of(new SwarmService.PublishedPort("udp", 53, /* ingress= */ true)),
+                db.version(),
+                db.updating(),
+                db.localData(),
+                db.oneShot(),
+                db.template()));
+        assertThat(text(lose("a"))).contains("dns restarts on another node without its data");
+        assertThat(text(lose("a b"))).contains("dns is down until its host returns");
     }
 
     @Test

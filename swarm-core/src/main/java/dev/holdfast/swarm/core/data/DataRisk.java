@@ -21,7 +21,7 @@ import java.util.Set;
  */
 public record DataRisk(TaskMap.Service service, List<String> dataHosts, Kind kind) {
 
-    /** Whether a pin can protect the service, and if not, why. A recovery pins only {@link #PINNABLE} services. */
+    /** Whether a pin can protect the service, and if not, why. Holdfast pins only {@link #PINNABLE} services. */
     public enum Kind {
         PINNABLE("is not pinned to its data"),
         SEVERAL_DATA_HOSTS("has replicas with their own data on several hosts"),
@@ -48,8 +48,8 @@ public record DataRisk(TaskMap.Service service, List<String> dataHosts, Kind kin
     }
 
     /**
-     * Returns whether the service needs a permanent placement constraint. {@code isPinned} refers to the temporary pin
-     * of a recovery. A service that has one still needs a constraint, because Holdfast removes that pin again.
+     * Returns whether the service needs a permanent placement constraint. {@code isPinned} refers to a temporary pin.
+     * A service that has one still needs a constraint, because Holdfast removes that pin again.
      */
     static boolean needsConstraint(TaskMap.Service service, TaskMap taskMap) {
         return service.spec().isPinned() || isAtRisk(service, taskMap);
@@ -143,7 +143,7 @@ public record DataRisk(TaskMap.Service service, List<String> dataHosts, Kind kin
      * replaces its task. A periodic job is not pinned either if its next task is waiting on a host without its data,
      * because Swarm would replace that task and start the job immediately.
      */
-    boolean shouldPin(TaskMap taskMap) {
+    public boolean shouldPin(TaskMap taskMap) {
         boolean wouldStartJob = spec().template().periodic()
                 && !service.waitingOn().stream().map(taskMap::hostOf).allMatch(dataHosts::contains);
         return !spec().oneShot() && !wouldStartJob;

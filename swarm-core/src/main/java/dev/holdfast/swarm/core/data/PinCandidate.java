@@ -11,7 +11,7 @@ import java.util.stream.Stream;
 
 /**
  * A service, classified for {@code holdfast pin}. That command adds a permanent placement constraint, which belongs to
- * the user from then on. Unlike the temporary pins of a recovery, it is never removed by a rule.
+ * the user from then on. Unlike a temporary pin, it is never removed by a rule.
  *
  * @param id the Swarm service ID
  * @param hosts the hosts that have data of the service

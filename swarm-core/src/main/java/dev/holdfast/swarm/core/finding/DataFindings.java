@@ -127,7 +127,7 @@ public final class DataFindings {
                 .filter(risk -> risk.pin().isEmpty() && risk.mayMove(taskMap))
                 .map(risk -> risk.spec().name())
                 .collect(Collectors.toSet());
-        // isPinned() means a temporary pin, and findAll() skips such services. That pin is removed after the recovery,
+        // isPinned() means a temporary pin, and findAll() skips such services. That pin is removed again,
         // so it does not resolve the warning.
         Stream<String> temporarilyPinned = taskMap.services().stream()
                 .map(TaskMap.Service::spec)
@@ -144,12 +144,16 @@ public final class DataFindings {
     private static Finding noPermanentPinFinding(String name, boolean recoveryCannotProtect, World world) {
         boolean isAutomatic = world.policy().forcesAutomatically();
         // "holdfast pin --all" skips entry points (such as DNS servers and reverse proxies) and finished jobs.
-        boolean mustBeNamed = world.workload().stream()
+        List<SwarmService> listed = world.workload().stream()
                 .flatMap(workload -> workload.services().stream())
-                .anyMatch(service ->
-                        service.name().equals(name) && (PinCandidate.isEntryPoint(service) || service.oneShot()));
+                .filter(service -> service.name().equals(name))
+                .toList();
+        boolean isEntryPoint = listed.stream().anyMatch(PinCandidate::isEntryPoint);
         return Finding.of(FindingCode.SERVICE_NOT_PINNED, name)
-                .with("mustBeNamed", mustBeNamed)
+                .with("mustBeNamed", isEntryPoint || listed.stream().anyMatch(SwarmService::oneShot))
+                .with(
+                        "movesOnHostLoss",
+                        isEntryPoint || recoveryCannotProtect || !world.policy().repairsAutomatically())
                 .with("blocksRecovery", recoveryCannotProtect && isAutomatic)
                 .with("unprotected", recoveryCannotProtect && !isAutomatic);
     }

@@ -609,7 +609,7 @@ public enum FindingCode implements LabeledEnum {
             title: {subject} is down until {dataHost} is available
             detail unless moved: Its data is on {dataHost}.
             detail if moved: It last ran on {dataHost}, which has only the data that it has written since it was moved there.
-            detail if pinned: Do not run docker stack deploy in the meantime, because that removes Holdfast's temporary pin.
+            detail if pinned: Do not run docker stack deploy in the meantime, because that removes the pin, and the service may start without its data before Holdfast restores it.
             step if volumeInUse: {subject} cannot safely start on {dataHost} while a container there is using its volume.
             step if dataHostDown: Check that {dataHost} is up and reachable, and that Docker is running there.
             step if dataHostOnHold: Wait until the old tasks on {dataHost} have stopped, and do not activate it before then.
@@ -621,7 +621,9 @@ public enum FindingCode implements LabeledEnum {
             """),
 
     /** Swarm moved a stateful service to another host, and some of its data stayed behind. */
-    DATA_LEFT_BEHIND(error().is(ENDANGERS_DATA, SHOWN_UNDER_CAUSE).causedBy(LISTED_BY_CAUSE, oldContainers()), """
+    DATA_LEFT_BEHIND(
+            error().is(ENDANGERS_DATA, SHOWN_UNDER_CAUSE).delay(Delay.NONE).causedBy(LISTED_BY_CAUSE, oldContainers()),
+            """
             title if replicated: A replica of {subject} was moved to {currentHosts|or} without its data
             title: {subject} was moved to {currentHosts|or} without its data
             detail: The old volume is on {formerHosts}.
@@ -661,16 +663,17 @@ public enum FindingCode implements LabeledEnum {
     /** Holdfast has temporarily pinned a service to the host that has its data, until a repair is complete. */
     TEMPORARY_PIN(note().causedBy(WHOLE_SWARM, leaderFailures()).causedBy(SAME_SUBJECT, lostNode()), """
             title: Holdfast has temporarily pinned {subject} to {dataHost}
-            detail: The pin keeps Swarm from moving the service until the recovery is complete.
+            detail: The pin keeps Swarm from moving the service away from its data. Holdfast removes it once the service is running steadily on {dataHost}.
             detail: Do not run docker stack deploy until then, because that removes the pin.
             detail: The pin also replaces the version that docker service rollback would restore.
             """),
 
-    /** A stateful service is not pinned to its host, so a reboot, crash or update could start it without its data. */
+    /** A stateful service is not pinned to its host, so a crash, an update or a drain could start it without its data. */
     SERVICE_NOT_PINNED(
             warning().causedBy(LISTED_BY_CAUSE, oldContainers()).causedBy(SAME_SUBJECT, DATA_LEFT_BEHIND), """
             title: {subject} is not permanently pinned to the host with its data
-            detail: After a reboot, crash or update, Swarm may start {subject} on a host that does not have its data.
+            detail: After a crash, an update or a drain, Swarm may start {subject} on a host that does not have its data.
+            detail if movesOnHostLoss: That also happens if its host fails or reboots.
             detail if unprotected: A recovery could not protect {subject}.
             detail if blocksRecovery: A recovery could not protect {subject}, so Holdfast may not recover a lost quorum automatically.
             step unless remote: sudo holdfast pin --all

@@ -101,7 +101,7 @@ final class PlacementFindings {
 
     private static Finding waitingFinding(SwarmService spec, String dataHost, World world) {
         Finding finding = Finding.of(FindingCode.DATA_HOST_UNAVAILABLE, spec.name())
-                .with("pinned", spec.isPinned())
+                .with("pinned", spec.isPinned() || spec.hasUnsavedConstraint())
                 .withOutage(true)
                 .failingOn(List.of(dataHost));
         return withWayBackTo(dataHost, finding, spec, world);

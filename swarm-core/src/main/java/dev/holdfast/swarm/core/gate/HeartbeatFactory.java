@@ -14,12 +14,17 @@ import dev.holdfast.swarm.core.recovery.RejoinGossipRule;
 import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.world.LocalFacts;
 import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.world.QueryResults;
 import dev.holdfast.swarm.core.world.World;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
 /** Builds the {@link Heartbeat} that this agent sends to its peers every second. */
 public final class HeartbeatFactory {
+
+    /** A working Docker daemon lists its containers within this time after an event. */
+    private static final Duration CONTAINER_LIST_TIME = Duration.ofSeconds(1);
 
     private HeartbeatFactory() {}
 
@@ -80,9 +85,22 @@ public final class HeartbeatFactory {
                 .isPresent();
         return new Heartbeat.Containers(
                 listsServices ? containers.map(TaskContainer::serviceIds) : Optional.empty(),
-                containers.map(TaskContainer::dataByService),
+                containers.filter(_ -> !isContainerListOverdue(world)).map(TaskContainer::dataByService),
                 world.sharedVolumes().keySet(),
                 TaskContainer.unreadyTaskIds(world.containers()));
+    }
+
+    /**
+     * Returns whether Docker has announced a change of its containers, but has not listed them since. With socket
+     * activation, requests hang instead of failing while the daemon restarts, so this is the only early sign of that.
+     */
+    private static boolean isContainerListOverdue(World world) {
+        Query<?> query = new Query.ListTaskContainers();
+        QueryResults results = world.queryResults();
+        return results.get(query)
+                        .filter(list -> results.hasEventSince(query, list.requestedAt()))
+                        .isPresent()
+                && !results.hasEventSince(query, world.now().minus(CONTAINER_LIST_TIME));
     }
 
     private static Heartbeat.Healing healing(World world) {

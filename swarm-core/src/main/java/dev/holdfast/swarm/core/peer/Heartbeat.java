@@ -80,7 +80,7 @@ public record Heartbeat(
             Set<String> unreadyTasks) {
         public static final Containers EMPTY = new Containers(Optional.empty(), Optional.empty(), Set.of(), Set.of());
         public static final int MAX_SERVICES = 200;
-        private static final int MAX_DATA_LOCATIONS = 60;
+        public static final int MAX_DATA_LOCATIONS = 60;
         private static final int MAX_SHARED_VOLUMES = 20;
         private static final int MAX_UNREADY_TASKS = 20;
 

@@ -118,7 +118,7 @@ public enum Action implements LabeledEnum {
     REMOVE(Operation.Remove.class, Scope.DOCKER, Limit.perHour(3), Step.BEGINS),
 
     // Data.
-    /** Temporarily pins stateful services to the hosts that have their data. */
+    /** Temporarily pins stateful services to the hosts that have their data, in a recovery or when a host is lost. */
     PIN(Operation.Pin.class, Scope.DOCKER, Limit.URGENT, Step.CONTINUES),
     /** Removes the temporary pins. This is coordinated across the cluster, because another host may rely on them. */
     UNPIN(Operation.Unpin.class, Scope.CLUSTER, Limit.perHour(20), Step.CONTINUES),

@@ -232,6 +232,9 @@ public enum Reason implements LabeledEnum {
     /** Services need a pin. Adding it is a service update, so it replaces the spec that a rollback restores. */
     PIN_NEEDED(
             "Swarm could start these stateful services on hosts without their data; pinning them replaces the spec that docker service rollback restores"),
+    /** A host has failed, is shutting down or has lost its Docker daemon, while the Swarm has a leader. */
+    DATA_HOST_LOST(
+            "the host with the data of these services is down or has restarted, and Swarm would start them on another host with empty volumes"),
     /** Swarm has marked a node {@code Down}, or the node has missed its heartbeats or is about to. */
     NODE_MAY_BE_DOWN("Swarm has marked the node Down or may do so, and could then start new tasks beside the old ones"),
     /** A node stays paused or drained, or a step waits, until tasks have stopped. */
@@ -243,11 +246,10 @@ public enum Reason implements LabeledEnum {
     /** A node that Holdfast has paused or drained is no longer under any hold, so it is activated. */
     HOLDS_ENDED("the node no longer needs to be paused or drained, so it may take new tasks"),
     /** Pins that another host added are removed. */
-    PIN_LEFT_OVER(
-            "these services are running with their data again, but still have temporary pins that another host added"),
+    PIN_LEFT_OVER("these services no longer need the temporary pins that another host added"),
     /** Pins that this host added are removed. */
     PIN_NO_LONGER_NEEDED(
-            "these services are running with their data again, so their temporary pins are no longer needed");
+            "these services are running with their data again or may move without it, so their temporary pins are no longer needed");
 
     private final String text;
 

@@ -60,7 +60,7 @@ public final class NodeHolds {
             if (mayNeedRestart) {
                 requests.add(new PollRequest(new Query.ListGossipPeers(), Timing.POLL_FAST));
             }
-            if (mayNeedRestart || NodeDownHold.needsProbe(node, world)) {
+            if (mayNeedRestart || NodeLoss.needsProbe(node, world)) {
                 NodeLookup.gossipProbe(node, world)
                         .ifPresent(probe -> requests.add(new PollRequest(probe, Timing.POLL_FAST)));
             }

@@ -14,8 +14,8 @@ final class Timing {
     static final Duration SIDE_EFFECTS = Duration.ofMinutes(3);
 
     /**
-     * For this long after a forced recovery, lost nodes are drained, and a service that has started with an empty
-     * volume is moved back to its data. This is also how long a manager waits before it removes another host's pins.
+     * For this long after a forced recovery, lost nodes are drained. This is also how long a manager waits before it
+     * removes another host's pins.
      */
     static final Duration AFTERMATH = Duration.ofMinutes(5);
 
@@ -27,6 +27,15 @@ final class Timing {
 
     /** Most nodes register with a new leader within this time. Swarm marks the others {@code Down} after 30 s. */
     static final Duration REGISTRATION = Duration.ofSeconds(15);
+
+    /** Time for a node that has restarted to report its lost tasks, and for Swarm to replace them. */
+    static final Duration NODE_RETURN = Duration.ofSeconds(30);
+
+    /** How long Swarm waits by default before it starts the replacement of a task. */
+    static final Duration RESTART_DELAY = Duration.ofSeconds(5);
+
+    /** How long a follower gives the leader's agent to add a pin. It must be well below {@link #RESTART_DELAY}. */
+    static final Duration LEADER_PIN = Duration.ofSeconds(2);
 
     /** Time for Swarm to place a pending task on a node that has become available. */
     static final Duration SCHEDULING = Duration.ofSeconds(10);

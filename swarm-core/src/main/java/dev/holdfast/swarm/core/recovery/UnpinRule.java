@@ -22,8 +22,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Removes the pins of services that are running again. Every manager applies this rule, because the host
- * that added a pin may be gone. A pin is a temporary placement constraint that keeps a service on the host with its
+ * Removes the pins of services that are running again, or that an operator has labeled as movable. Every manager applies
+ * this rule, because the host that added a pin may be gone. A pin is a temporary placement constraint that keeps a service on the host with its
  * data; see {@link PinRule}.
  */
 public final class UnpinRule implements Rule {
@@ -49,7 +49,8 @@ public final class UnpinRule implements Rule {
         for (TaskMap.Service service : world.persistentState().taskMap().services()) {
             SwarmService spec = service.spec();
             String pinnedHost = spec.labels().get(SwarmService.PIN_LABEL);
-            if (pinnedHost != null && isSettled(service, pinnedHost, world)) {
+            if (pinnedHost != null
+                    && (SwarmService.isMovable(spec.labels()) || isSettled(service, pinnedHost, world))) {
                 pins.add(new Operation.ServicePin(spec.id(), spec.name(), pinnedHost));
             }
         }
@@ -69,7 +70,10 @@ public final class UnpinRule implements Rule {
         return correctlyPlaced
                 && service.runningOn().stream()
                         .map(nodeId -> world.node(nodeId).orElse(null))
-                        .allMatch(node -> node != null && willStayInSwarm(node, world) && !mayBeStopping(node, world));
+                        .allMatch(node -> node != null
+                                && willStayInSwarm(node, world)
+                                && !mayBeStopping(node, world)
+                                && !NodeLoss.isLost(node, world));
     }
 
     /**

@@ -58,6 +58,8 @@ public record TaskMap(
     /** A task that failed this shortly before the service's latest task change counts as a recent failure. */
     private static final Duration RECENT_FAILURE_WINDOW = Duration.ofMinutes(10);
 
+    private static final int CRASH_LOOP_FAILURES = 3;
+
     private static final Set<TaskState> STARTING_STATES =
             Set.of(TaskState.ASSIGNED, TaskState.ACCEPTED, TaskState.PREPARING, TaskState.READY, TaskState.STARTING);
 
@@ -372,16 +374,27 @@ public record TaskMap(
      * because the new task may never run either.
      */
     public static Set<String> startingNodes(List<SwarmTask> tasks) {
-        Instant latest = tasks.stream()
-                .map(SwarmTask::timestamp)
-                .reduce(Instant.EPOCH, BinaryOperator.maxBy(Instant::compareTo));
-        if (tasks.stream().anyMatch(task -> task.hasFailedSince(latest.minus(RECENT_FAILURE_WINDOW)))) {
+        if (countRecentFailures(tasks) > 0) {
             return Set.of();
         }
         return tasks.stream()
                 .filter(task -> task.desiredState() == TaskState.RUNNING && STARTING_STATES.contains(task.state()))
                 .flatMap(task -> task.nodeId().stream())
                 .collect(Collectors.toSet());
+    }
+
+    /** Returns whether the service with these tasks is in a crash loop. */
+    public static boolean keepsFailing(List<SwarmTask> tasks) {
+        return countRecentFailures(tasks) >= CRASH_LOOP_FAILURES;
+    }
+
+    private static long countRecentFailures(List<SwarmTask> tasks) {
+        Instant latest = tasks.stream()
+                .map(SwarmTask::timestamp)
+                .reduce(Instant.EPOCH, BinaryOperator.maxBy(Instant::compareTo));
+        return tasks.stream()
+                .filter(task -> task.hasFailedSince(latest.minus(RECENT_FAILURE_WINDOW)))
+                .count();
     }
 
     private static Set<String> waitingNodes(List<SwarmTask> tasks) {

@@ -36,6 +36,7 @@ import java.util.stream.Collectors;
  *     listed any gossip peer
  * @param seenWithContainers for each node that Holdfast has paused or drained (cordoned), by node id, when its agent
  *     last reported a running service container
+ * @param serviceHomes where each stateful service belonged before the latest listing
  * @param slowStarts how long tasks have been starting without ever running
  */
 public record TransientState(
@@ -55,6 +56,7 @@ public record TransientState(
         Map<String, Timestamp> seenInGossip,
         boolean droppedFromGossip,
         Map<String, Timestamp> seenWithContainers,
+        ServiceHomes serviceHomes,
         SlowStarts slowStarts) {
 
     static TransientState initial(Timestamp now, PersistentState persistentState) {
@@ -75,6 +77,7 @@ public record TransientState(
                 Map.of(),
                 /* droppedFromGossip= */ false,
                 Map.of(),
+                ServiceHomes.initial(now),
                 SlowStarts.EMPTY);
     }
 
@@ -109,6 +112,7 @@ public record TransientState(
                 listsGossip ? updateSeenInGossip(world) : seenInGossip,
                 listsGossip ? isStillDropped(world.gossip()) : droppedFromGossip,
                 listsServices ? updateSeenWithContainers(world) : seenWithContainers,
+                listsServices ? serviceHomes.update(world) : serviceHomes,
                 listsServices ? slowStarts.update(world) : slowStarts);
     }
 

@@ -235,6 +235,33 @@ final class DataFixture {
         return reachable();
     }
 
+    /** Receives the report of a manager whose Docker has been in the given state for {@code age}. */
+    DataFixture managerReports(int hostNumber, SwarmState state, Duration age, Optional<Set<String>> statefulServices) {
+        Heartbeat report = WorldBuilder.report(hostNumber, state);
+        Heartbeat.SwarmStatus status = report.swarm();
+        builder.receiveReports(new Heartbeat(
+                report.agent(),
+                /* master= */ false,
+                new Heartbeat.SwarmStatus(
+                        status.state(),
+                        age.toMillis(),
+                        status.nodeId(),
+                        status.nodeAddress(),
+                        status.clusterId(),
+                        status.leaderId(),
+                        status.stateVersion(),
+                        status.lastLogIndex()),
+                new Heartbeat.Containers(
+                        /* runningServices= */ Optional.empty(),
+                        statefulServices.map(
+                                ids -> ids.stream().collect(Collectors.toMap(id -> id, _ -> DataLocation.LOCAL))),
+                        Set.of(),
+                        /* unreadyTasks= */ Set.of()),
+                report.healing(),
+                report.serving()));
+        return this;
+    }
+
     /** Receives a report in which the host's agent claims to be the given node, and lists no services. */
     DataFixture agentReports(int hostNumber, String nodeId) {
         return receiveReport(hostNumber, nodeId, Heartbeat.Containers.EMPTY);

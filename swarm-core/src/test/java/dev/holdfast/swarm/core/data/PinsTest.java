@@ -25,6 +25,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests the life cycle of a pin, the temporary placement constraint that keeps a service on the host with its data
@@ -65,7 +66,7 @@ class PinsTest {
     void warnsButDoesNotPinInHealthySwarm() {
         assertThat(swarm.describePlan(Rules.PIN)).isEmpty();
         assertThat(swarm.findingText(FindingCode.SERVICE_NOT_PINNED)).isEqualTo("""
-                db is not permanently pinned to the host with its data. After a reboot, crash or update, Swarm may start db on a host that does not have its data.
+                db is not permanently pinned to the host with its data. After a crash, an update or a drain, Swarm may start db on a host that does not have its data.
                 sudo holdfast pin --all""");
     }
 
@@ -98,7 +99,7 @@ class PinsTest {
             SUCCESS,               pin db on host3
             UNKNOWN,               pin db on host3
             FAILURE,               pin db on host3
-            CANCELED,             ''
+            CANCELED,              would-pin db on host3
             """)
     void pinsAfterForceEvenAfterAgentRestartAndUnderObservePolicy(Result result, String expectedPlan) {
         swarm.loseLeader().force(result);
@@ -107,21 +108,14 @@ class PinsTest {
         assertThat(swarm.describePlan(Rules.PIN)).isEqualTo(expectedPlan);
     }
 
-    /**
-     * Within five minutes of the forced recovery, a pin moves the service back. Later it keeps the service with its new
-     * data.
-     */
+    /** The service may have been taking writes on its new host for as long as the agent was away. */
     @ParameterizedTest
-    @CsvSource(textBlock = """
-            # seconds since the force, expected plan
-            60,                        pin db on host3
-            600,                       pin db on host1
-            """)
-    void pinsMovedServiceToOriginalHostOnlySoonAfterForce(int secondsSinceForce, String expectedPlan) {
+    @ValueSource(ints = {15, 60, 600})
+    void keepsServiceThatMovedAfterForceWithItsNewData(int secondsSinceForce) {
         swarm.loseLeader().force(Result.SUCCESS);
         swarm.builder.advanceClock(Duration.ofSeconds(secondsSinceForce)).restartAgent();
         swarm.runsOn("m1").poll();
-        assertThat(swarm.describePlan(Rules.PIN)).isEqualTo(expectedPlan);
+        assertThat(swarm.describePlan(Rules.PIN)).isEqualTo("pin db on host1");
         assertThat(swarm.findingText(FindingCode.DATA_LEFT_BEHIND)).contains("old volume is on host3");
     }
 
@@ -222,7 +216,7 @@ class PinsTest {
                 .poll();
         assertThat(swarm.describePlan(Rules.PIN)).isEqualTo("pin db on host3");
 
-        swarm.runsOn("m1").poll();
+        swarm.runsOn("m1").poll().advanceSeconds(5);
         assertThat(swarm.describePlan(Rules.PIN)).isEmpty();
         assertThat(swarm.findingText(FindingCode.DATA_LEFT_BEHIND)).contains("moved to host1", "on host3");
     }

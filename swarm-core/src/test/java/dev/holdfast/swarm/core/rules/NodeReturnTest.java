@@ -38,6 +38,7 @@ import dev.holdfast.swarm.core.world.World;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -98,7 +99,7 @@ class NodeReturnTest {
     private RecoveryFixture agentReports(String... runningServices) {
         Heartbeat worker = WorldBuilder.report(4, SwarmState.WORKER);
         var containers = new Heartbeat.Containers(
-                Optional.of(Set.of(runningServices)), Optional.empty(), Set.of(), /* unreadyTasks= */ Set.of());
+                Optional.of(Set.of(runningServices)), Optional.of(Map.of()), Set.of(), /* unreadyTasks= */ Set.of());
         host.builder.receiveReports(
                 new Heartbeat("a4", false, worker.swarm(), containers, worker.healing(), worker.serving()));
         return host;
@@ -426,8 +427,8 @@ class NodeReturnTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"node.hostname==host4, pause host4", "node.hostname!=none, ''"})
-    void pausesNodeThatMissesNewLeaderUnlessThatCouldMoveAServiceFromItsData(String constraint, String actions) {
+    @CsvSource({"node.hostname==host4, pause host4", "node.hostname!=none, pause host4"})
+    void pausesNodeThatMissesNewLeader(String constraint, String actions) {
         deploy(database().constraints(constraint));
 
         assertThat(host.withNode(4, NodeState.UNKNOWN).runSeconds(10).actionLog())
@@ -745,13 +746,30 @@ class NodeReturnTest {
     }
 
     @Test
-    void pausesEarlyForPinnedServiceBesideAnUnpinnedOne() {
-        host.tasks.add(new TaskBuilder("other", "cache").nodeId("m4").build());
-        host.otherServices = List.of(
-                database().build(), new ServiceBuilder("cache").withLocalData().build());
-        agentReports("db", "cache").runSeconds(20).builder.stopReports("a4");
-
+    void pausesEarlyForAnUnpinnedServiceToo() {
+        deploy(database().constraints());
+        agentReports("db").runSeconds(20).builder.stopReports("a4");
         assertThat(host.runSeconds(7).actionLog()).isEqualTo("pause host4");
+    }
+
+    /** Docker has registered but rejects every task, and the host's agent only starts after Docker has. */
+    @Test
+    void pausesReturningNodeOnlyOnceWhileItsRejectedTasksComeAndGo() {
+        agentReports("db").runSeconds(2).builder.stopReports("a4");
+        host.tasks.removeLast();
+        host.withNode(4, NodeState.DOWN)
+                .runSeconds(700)
+                .withNode(4, NodeState.READY)
+                .executed
+                .clear();
+        for (int second = 0; second < 60; second++) {
+            host.tasks.removeIf(task -> task.isOn("m4"));
+            if (host.builder.world().node("m4").orElseThrow().acceptsTasks()) {
+                host.tasks.add(oldTask().state(TaskState.ASSIGNED).build());
+            }
+            host.runSeconds(1);
+        }
+        assertThat(host.actionLog()).isEqualTo(PAUSED_AND_ACTIVATED);
     }
 
     @Test

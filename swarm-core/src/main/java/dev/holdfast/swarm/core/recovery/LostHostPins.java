@@ -1,0 +1,135 @@
+package dev.holdfast.swarm.core.recovery;
+
+import dev.holdfast.swarm.core.cluster.Availability;
+import dev.holdfast.swarm.core.cluster.DataLocation;
+import dev.holdfast.swarm.core.cluster.SwarmNode;
+import dev.holdfast.swarm.core.cluster.SwarmTask;
+import dev.holdfast.swarm.core.cluster.Workload;
+import dev.holdfast.swarm.core.data.DataRisk;
+import dev.holdfast.swarm.core.data.PinCandidate;
+import dev.holdfast.swarm.core.peer.Heartbeat;
+import dev.holdfast.swarm.core.plan.Operation.ServicePin;
+import dev.holdfast.swarm.core.world.ServiceHomes;
+import dev.holdfast.swarm.core.world.TaskMap;
+import dev.holdfast.swarm.core.world.World;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Finds the stateful services that must wait for their host, because Swarm would otherwise restart them on another host
+ * with an empty volume. {@link PinRule} adds the pins. A service needs one in three cases:
+ *
+ * <ul>
+ *   <li>Its host {@linkplain NodeLoss#isLost is lost}.
+ *   <li>Its host has come back before any manager could react, and the service's task has not survived.
+ *   <li>It was waiting for its host, and a deploy has removed its pin.
+ * </ul>
+ *
+ * <p>The first two cases leave out the {@linkplain PinCandidate#isEntryPoint entry points}, such as DNS servers and
+ * reverse proxies, because all clients would wait with them.
+ */
+final class LostHostPins {
+
+    private LostHostPins() {}
+
+    /** Returns the pins that are missing now. */
+    static List<ServicePin> find(World world) {
+        Workload workload = world.workload().orElse(null);
+        if (workload == null) {
+            return List.of();
+        }
+        TaskMap taskMap = world.persistentState().taskMap();
+        return DataRisk.findAll(taskMap).stream()
+                .filter(risk -> risk.shouldPin(taskMap) && !risk.spec().isPinReleased())
+                .flatMap(risk -> findPin(risk, workload, world).stream())
+                .toList();
+    }
+
+    private static Optional<ServicePin> findPin(DataRisk risk, Workload workload, World world) {
+        ServiceHomes homes = world.transientState().serviceHomes();
+        return risk.pin()
+                .map(pin -> homes.redirect(pin, world))
+                .filter(pin -> !risk.spec().isDataAbandonedOn(pin.host()))
+                .filter(pin -> homes.isWaitingFor(pin, world)
+                        || (hasLostHost(risk, pin.host(), workload, world) && !isEntryPoint(risk, workload)));
+    }
+
+    private static boolean isEntryPoint(DataRisk risk, Workload workload) {
+        // The task map keeps neither the ports nor the claim to a VIP.
+        return workload.services().stream()
+                .anyMatch(service -> service.id().equals(risk.spec().id()) && PinCandidate.isEntryPoint(service));
+    }
+
+    private static boolean hasLostHost(DataRisk risk, String host, Workload workload, World world) {
+        TaskMap taskMap = world.persistentState().taskMap();
+        // A host that has rejoined the Swarm has two nodes for a while, and the old one stays Down.
+        List<SwarmNode> nodes = nodesOf(host, world);
+        boolean hasStarted = !risk.dataHosts().contains(host);
+        // An operator who drains a node wants its services to move, and may well shut the host down afterward.
+        boolean movedByOperator = nodes.stream()
+                .anyMatch(node -> node.availability() == Availability.DRAIN && (node.isReady() || hasStarted));
+        if (nodes.isEmpty() || movedByOperator || !risk.mayMove(taskMap)) {
+            return false;
+        }
+        if (nodes.stream().allMatch(node -> NodeLoss.isLost(node, world))) {
+            return nodes.stream().noneMatch(SwarmNode::isReady) || !NodeLoss.mayHaveLostLeader(world);
+        }
+        return nodes.stream().anyMatch(node -> hasLostTaskInRestart(risk, node, workload, world));
+    }
+
+    /**
+     * Returns whether a node that has just returned has lost the service's task. An update and a crash loop end tasks
+     * too, but they have nothing to do with the host.
+     */
+    private static boolean hasLostTaskInRestart(DataRisk risk, SwarmNode node, Workload workload, World world) {
+        if (!isReturning(node, world)
+                || risk.spec().updating()
+                || risk.spec().template().periodic()) {
+            return false;
+        }
+        List<SwarmTask> tasks = workload.tasks().stream()
+                .filter(task -> task.serviceId().equals(risk.spec().id()))
+                .toList();
+        TaskMap taskMap = world.persistentState().taskMap();
+        boolean isMoving = tasks.stream()
+                .filter(SwarmTask::isWanted)
+                .flatMap(task -> task.nodeId().stream())
+                .anyMatch(id -> !taskMap.hostOf(id).equals(taskMap.hostOf(node.id())));
+        // The node's agent knows before the leader does, which matters for a service without a restart delay. After a
+        // move, however, the agent on the new host may simply not have reported the container yet.
+        boolean hasLostContainer = risk.service().dataLocation() == DataLocation.LOCAL
+                && taskMap.dataNodesOf(risk.service()).former().isEmpty()
+                && tasks.stream().anyMatch(task -> task.isRunning() && task.isOn(node.id()))
+                && world.runningServicesOn(node)
+                        .filter(ids -> ids.size() < Heartbeat.Containers.MAX_DATA_LOCATIONS)
+                        .filter(ids -> !ids.contains(risk.spec().id()))
+                        .isPresent();
+        return (isMoving || hasLostContainer) && !TaskMap.keepsFailing(tasks);
+    }
+
+    private static boolean isReturning(SwarmNode node, World world) {
+        return node.isActive()
+                && !NodeLoss.hasFailed(node, world)
+                && (node.isCordoned() || NodeLoss.mayHaveRestarted(node, world));
+    }
+
+    /** Returns whether a service without a pin may be about to move, so that its tasks must be listed often. */
+    static boolean needsFreshTasks(World world) {
+        TaskMap taskMap = world.persistentState().taskMap();
+        List<String> returningHosts = world.nodes().stream()
+                .filter(node -> isReturning(node, world))
+                .map(node -> taskMap.hostOf(node.id()))
+                .toList();
+        return !returningHosts.isEmpty()
+                && DataRisk.findAll(taskMap).stream()
+                        .flatMap(risk -> risk.pin().stream())
+                        .anyMatch(pin -> returningHosts.contains(pin.host()));
+    }
+
+    private static List<SwarmNode> nodesOf(String host, World world) {
+        TaskMap taskMap = world.persistentState().taskMap();
+        return world.nodes().stream()
+                .filter(node -> taskMap.hostOf(node.id()).equals(host))
+                .toList();
+    }
+}
