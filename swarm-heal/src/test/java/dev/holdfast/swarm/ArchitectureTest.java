@@ -63,10 +63,10 @@ class ArchitectureTest {
     }
 
     @Test
-    void changesDockerOnlyFromExecutorAndDataWatchdog() {
+    void changesHostOnlyFromExecutorWatchdogAndQuarantine() {
         noClasses()
                 .that()
-                .haveNameNotMatching(".*\\.loop\\.(Executor|DataWatchdog)")
+                .haveNameNotMatching(".*\\.loop\\.(Executor|DataWatchdog|QuarantineKeeper)")
                 .should()
                 .accessTargetWhere(target(annotatedWith(Mutating.class)))
                 .check(CLASSES);

@@ -1,5 +1,7 @@
 package dev.holdfast.swarm.docker;
 
+import dev.holdfast.swarm.core.cluster.SwarmContents;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
@@ -235,7 +237,7 @@ class DockerSwarmAdministrationTest {
     }
 
     @Test
-    void listsOnlyUserCreatedObjectsInInventory() {
+    void listsObjectsAndHostsInInventory() {
         docker.respond("/services", 200, "[{\"ID\":\"s1\",\"Spec\":{\"Name\":\"web\"}}]");
         docker.respond("/swarm", 200, "{\"ID\":\"c1\"}");
         docker.respond("/nodes", 200, """
@@ -256,7 +258,7 @@ class DockerSwarmAdministrationTest {
                                         tuple("service web", "s1"),
                                         tuple("secret password", "x1"),
                                         tuple("network back", "n1"),
-                                        tuple("node pi2", "m2"),
+                                        tuple("network ingress", "n0"), tuple("node pi2", "pi2"),
                                         tuple("swarm settings or join tokens", "c1")));
     }
 
@@ -278,8 +280,37 @@ class DockerSwarmAdministrationTest {
         return administration.readInventory();
     }
 
-    @Test
-    void failsInventoryIfAnyListFails() {
+    @ParameterizedTest(name = "{0}")
+@CsvSource(delimiter = '|', textBlock = """
+        # edit                  | counts | list      | before | after
+        new image               | true   | /services | 'Spec':{'TaskTemplate':{'ContainerSpec':{'Image':'a'}}} | 'Spec':{'TaskTemplate':{'ContainerSpec':{'Image':'b'}}}
+        scaled service          | true   | /services | 'Spec':{'Mode':{'Replicated':{'Replicas':0}}} | 'Spec':{'Mode':{'Replicated':{'Replicas':1}}}
+        temporary pin           | false  | /services | 'Spec':{} | 'Spec':{'Labels':{'holdfast.pin':'a'},'TaskTemplate':{'Placement':{'Constraints':['node.hostname==a']}}}
+        user constraint         | true   | /services | 'Spec':{} | 'Spec':{'TaskTemplate':{'Placement':{'Constraints':['node.hostname==a']}}}
+        requeue                 | false  | /services | 'Spec':{} | 'Spec':{'TaskTemplate':{'Placement':{'Constraints':['node.id!=holdfast-requeue']}}}
+        run of a cron job       | false  | /services | 'Spec':{'Labels':{'swarm.cronjob.enable':'true','swarm.cronjob.scaledown':'true'},'Mode':{'Replicated':{'Replicas':0}}} | 'Spec':{'Labels':{'swarm.cronjob.enable':'true'},'Mode':{'Replicated':{'Replicas':1}},'TaskTemplate':{'ForceUpdate':7}}
+        same service, other ID  | false  | /services | 'ID':'a','Spec':{'Name':'web'} | 'ID':'b','Spec':{'Name':'web'}
+        same config, other ID   | false  | /configs  | 'ID':'a','Spec':{'Name':'c','Data':'YQ=='} | 'ID':'b','Spec':{'Name':'c','Data':'YQ=='}
+        replaced secret         | true   | /secrets  | 'ID':'a','Spec':{'Name':'s'} | 'ID':'b','Spec':{'Name':'s'}
+        same network, other ID  | false  | /networks | 'Id':'a','Name':'n' | 'Id':'b','Name':'n'
+        recreated network       | true   | /networks | 'Id':'a','Name':'n' | 'Id':'b','Name':'n','Attachable':true
+        rejoined node           | false  | /nodes    | 'ID':'a','Description':{'Hostname':'h'},'Spec':{'Role':'manager'} | 'ID':'b','Description':{'Hostname':'h'},'Spec':{'Role':'worker'}
+        drain by Holdfast       | false  | /nodes    | 'Description':{'Hostname':'h'},'Spec':{'Availability':'active'} | 'Description':{'Hostname':'h'},'Spec':{'Availability':'drain','Labels':{'holdfast.drained':'true'}}
+        drain by an operator    | true   | /nodes    | 'Description':{'Hostname':'h'},'Spec':{'Availability':'active'} | 'Description':{'Hostname':'h'},'Spec':{'Availability':'drain'}
+        another host has joined | true   | /nodes    | 'Description':{'Hostname':'h'} | 'Description':{'Hostname':'i'}
+        """, quoteCharacter = '"')
+void countsOnlyDecisionsOfUsersAsChanges(String edit, boolean counts, String list, String before, String after) {
+ assertThat(digestWith(list, before) != digestWith(list, after)).as(edit).isEqualTo(counts);
+}
+
+private long digestWith(String list, String fields) {
+ List.of("/services", "/secrets", "/configs", "/networks", "/nodes").forEach(path -> docker.respond(path, 200, "[]"));
+ docker.respond("/swarm", 200, "{}");
+ docker.respond(list, 200, "[{" + fields.replace('\'', '"') + "}]");
+ return SwarmContents.of(((ApiReply.Ok<SwarmInventory>) administration.readInventory()).value()).digest();
+}
+
+@Test void failsInventoryIfAnyListFails() { docker.respond("/networks", 200, "[]");
         docker.respond("/services", 200, "[]");
         docker.respond("/secrets", 500, "{\"message\":\"no leader\"}");
         assertThat(administration.readInventory()).isEqualTo(new ApiReply.Refused<>(500, "no leader"));

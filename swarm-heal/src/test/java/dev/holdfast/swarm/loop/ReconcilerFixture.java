@@ -1,5 +1,7 @@
 package dev.holdfast.swarm.loop;
 
+import dev.holdfast.swarm.core.cluster.PortOutcome;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.FakeClock;
@@ -97,6 +99,10 @@ public final class ReconcilerFixture implements HealListener, Threads {
     /** Runs during each probe of the witness. Tests use it to inject delays or events between other queries. */
     public Runnable onWitnessProbe = () -> {};
 
+/** How the other managers' Swarm ports respond to the probes of a quarantine. */
+public PortOutcome swarmPorts = PortOutcome.REFUSED;
+
+
     public LocalAddresses addresses = () -> Set.of(SwarmFixtures.ip("10.0.0.1"));
     /** Receives the exceptions that the loop catches. By default, they fail the test. */
     public Consumer<String> onError = error -> {
@@ -154,7 +160,11 @@ public final class ReconcilerFixture implements HealListener, Threads {
     }
 
     HealEnvironment environment(HealClock clock, Threads threads) {
-        ManagerProbe probe = endpoint -> endpoint.host().equals("10.0.0.1") || reachableEndpoints.contains(endpoint);
+        ManagerProbe probe = new ManagerProbe() {
+@Override public boolean isPortOpen(Endpoint endpoint) { return endpoint.host().equals("10.0.0.1") || reachableEndpoints.contains(endpoint); }
+
+@Override public PortOutcome probeSwarmPort(Endpoint manager) { return isPortOpen(manager) ? PortOutcome.OPEN : swarmPorts; }
+};
         return environment(clock, threads, probe, NoPeers.INSTANCE);
     }
 

@@ -1,5 +1,9 @@
 package dev.holdfast.swarm.sense;
 
+import dev.holdfast.swarm.core.quarantine.Quarantine;
+import dev.holdfast.swarm.core.quarantine.ManagerReport;
+import dev.holdfast.swarm.core.quarantine.Baseline;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.GoldenFiles;
@@ -25,7 +29,23 @@ class StateFileFormatTest {
     }
 
     @Test
-    void keepsFormatOfJoinTokens() throws IOException {
+void opensPersistentStateOfEarlierRelease() throws IOException {
+ assertThat(GoldenFiles.stateDirectory().load("memory-0.9.0.json", PersistentState.class)).contains(new SampleFactory().create(PersistentState.class));
+}
+
+@Test
+void keepsFormatOfQuarantine() throws IOException {
+ GoldenFiles.assertFormatUnchanged("quarantine.json", Quarantine.class);
+ GoldenFiles.assertFormatUnchanged("baseline.json", Baseline.class);
+}
+
+/** The report is no file, but agents of different versions exchange it in the same encoding. */
+@Test
+void keepsFormatOfManagerReport() throws IOException {
+ GoldenFiles.assertFormatUnchanged("manager-report.json", ManagerReport.class);
+}
+
+@Test void keepsFormatOfJoinTokens() throws IOException {
         GoldenFiles.assertFormatUnchanged(SavedJoinTokens.FILE, JoinTokens.class);
     }
 

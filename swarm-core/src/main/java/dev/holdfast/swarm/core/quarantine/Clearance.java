@@ -108,7 +108,9 @@ record Clearance(Fork fork, Evidence evidence, Map<Endpoint, PortWatch> ports) {
         if (!hasOldNode) {
             return Optional.empty();
         }
-        if (fork.isRival(report, evidence.own())) {
+        // A manager leaves only after it has checked that it can connect to the side that it is going to join.
+if (report.isYielding() && !report.isEvictableBy(evidence.own()) && evidence.own().isFromAnyOf(report.decision().orElseThrow().winners())) { return Optional.of(Status.YIELDING); }
+if (fork.isRival(report, evidence.own())) {
             return Optional.of(Status.AHEAD);
         }
         if (manager.status() == Status.SURVIVOR || manager.status() == Status.BEHIND) {
@@ -126,7 +128,7 @@ record Clearance(Fork fork, Evidence evidence, Map<Endpoint, PortWatch> ports) {
         Status known = manager.status();
         Optional<PortWatch> port = portOf(manager);
         return switch (known) {
-            case AHEAD, BEHIND, ADMITTED, LEFT, MERGED -> known;
+            case AHEAD, YIELDING, BEHIND, ADMITTED, LEFT, MERGED -> known;
             // A survivor that has vanished may have ended up on the other side of a partition.
             case SURVIVOR -> port.filter(this::hasVanished).isPresent() ? Status.LOST : known;
             case LOST, RESTARTED, STOPPED, REMOVED ->

@@ -104,12 +104,17 @@ public record NodeRoles(Optional<OwnNode> ownNode, Map<String, ListedRole> byNod
         // A host that asks to rejoin may need its old node demoted first. If that happens while the host is asking,
         // it is part of the rejoin, even if another agent or an operator did it.
         boolean demotedOnRequest = previous == ListedRole.MANAGER
-                && Readmission.requestingNodeIds(world).contains(node.id());
+                && (Readmission.requestingNodeIds(world).contains(node.id()) || isPeerDemoting(world));
         boolean rejoining = previous == ListedRole.REJOINING || demotedOnRequest || wasDemotedForRejoin(node, world);
         return rejoining ? ListedRole.REJOINING : ListedRole.WORKER;
     }
 
-    private static boolean wasDemotedForRejoin(SwarmNode node, World world) {
+    /** Returns whether another agent has announced a demotion. This agent may have missed the request that caused it. */
+private static boolean isPeerDemoting(World world) {
+ return world.peerReports(KnownPeers.PRESENCE_TIMEOUT).stream().anyMatch(report -> report.healing().intent().equals(Optional.of(Action.DEMOTE)));
+}
+
+private static boolean wasDemotedForRejoin(SwarmNode node, World world) {
         return world.history().executed(Action.DEMOTE).stream()
                 .anyMatch(entry -> entry.act().reason() == Reason.REJOINING
                         && entry.act().subject().equals(node.id())

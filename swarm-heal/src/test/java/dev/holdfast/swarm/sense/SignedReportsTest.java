@@ -1,0 +1,81 @@
+package dev.holdfast.swarm.sense;
+
+import dev.holdfast.swarm.core.world.KnownPeers;
+import dev.holdfast.swarm.api.JoinTokens;
+import dev.holdfast.swarm.core.cluster.Secret;
+import java.util.function.Function;
+import java.io.IOException;
+import dev.holdfast.swarm.InMemoryStateDirectory;
+import dev.holdfast.swarm.core.peer.PeerReply;
+import dev.holdfast.swarm.core.quarantine.ManagerReport;
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+import dev.holdfast.swarm.loop.ReconcilerFixture;
+import java.util.Optional;
+import dev.holdfast.swarm.api.Peers;
+import dev.holdfast.swarm.core.peer.PeerRequest;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.BeforeEach;
+
+class SignedReportsTest {
+
+    private static final JoinTokens TOKENS = new JoinTokens(new Secret("worker"), new Secret("manager"));
+
+    /** All that a worker can know. */
+    private static final JoinTokens OF_WORKER = new JoinTokens(new Secret("worker"), new Secret("worker"));
+
+    private final ReconcilerFixture asking = new ReconcilerFixture(new InMemoryStateDirectory());
+    private final ReconcilerFixture asked = new ReconcilerFixture(new InMemoryStateDirectory());
+
+    @BeforeEach
+    void saveTokens() throws IOException {
+        asking.stateDirectory.save(SavedJoinTokens.FILE, TOKENS);
+        asked.stateDirectory.save(SavedJoinTokens.FILE, TOKENS);
+    }
+
+    private PeerReply answer(PeerRequest.Attest request) {
+        return asked.reconciler.handlePeerRequest("a1", request);
+    }
+
+    private Optional<ManagerReport> fetch(Function<PeerRequest.Attest, PeerReply> peer) {
+        Peers peers = new Peers() {
+            @Override public KnownPeers hosts() { return KnownPeers.DISABLED; }
+
+            @Override public PeerReply ask(String agent, PeerRequest request, Duration timeout) { return peer.apply((PeerRequest.Attest) request); }
+        };
+        return new SignedReports(asking.environment(_ -> false, peers)).fetch("a2");
+    }
+
+    @Test
+    void acceptsReportOfManager() {
+        assertThat(fetch(this::answer).flatMap(ManagerReport::side).map(ManagerReport.Side::leaderId)).contains("m2");
+    }
+
+    @Test
+    void rejectsForgedAlteredAndReplayedReports() {
+        PeerReply.Attested old = (PeerReply.Attested) answer(TOKENS.createAttestRequest(1));
+
+        assertThat(fetch(request -> OF_WORKER.attest(request.nonce(), old.report()))).isEmpty();
+        assertThat(fetch(_ -> old)).isEmpty();
+        assertThat(fetch(request -> new PeerReply.Attested(
+                new PeerReply.Document(old.report().json().replace("m2", "m3")), ((PeerReply.Attested) answer(request)).proof()))).isEmpty();
+    }
+
+    @Test
+    void revealsNothingToWorker() {
+        assertThat(answer(OF_WORKER.createAttestRequest(1))).isInstanceOf(PeerReply.Refused.class);
+    }
+
+    @Test
+    void usesTokensFromBeforeForceUntilQuarantineEnds() throws IOException {
+        SavedJoinTokens.keepForQuarantine(asking.stateDirectory, true);
+        asking.stateDirectory.save(SavedJoinTokens.FILE, new JoinTokens(new Secret("worker"), new Secret("rotated")));
+        SavedJoinTokens.keepForQuarantine(asking.stateDirectory, true);
+        assertThat(fetch(this::answer)).isPresent();
+
+        SavedJoinTokens.keepForQuarantine(asking.stateDirectory, false);
+        assertThat(fetch(this::answer)).isEmpty();
+    }
+}
