@@ -151,7 +151,7 @@ class PeerCodecTest {
             missing boolean           | "master":true,       | ''
             null for a boolean        | "master":true        | "master":null
             string for a boolean      | "master":true        | "master":"true"
-            missing field in Optional | "forcedBy":"cube03", | ''
+            missing field in Optional | "host":"cube02",     | ''
             """)
     void rejectsReportWithInvalidOrMissingField(String description, String original, String replacement) {
         String valid = PeerCodec.encode(new PeerRequest.Report(SampleMessages.report()));
