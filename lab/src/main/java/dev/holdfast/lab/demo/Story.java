@@ -55,7 +55,7 @@ final class Story {
         this.timeline = timeline;
         timeline.print(
                 "Holdfast keeps a virtual IP (VIP) on a healthy host, and recovers a Docker Swarm from quorum loss.");
-        timeline.print("This demo takes about ten minutes. The hosts are network namespaces, each with a real Docker"
+        timeline.print("This demo takes about seven minutes. The hosts are network namespaces, each with a real Docker"
                 + " engine.");
         timeline.print("Holdfast runs with its default timeouts. Lines that start with | are its actual output.");
 

@@ -138,7 +138,7 @@ final class SimulatedAgent implements AgentUnderTest, Peers, ManagerProbe, HealL
     private final Scenario scenario;
 
     private final Reconciler reconciler;
-private final World initialWorld;
+    private final World initialWorld;
 
     /** The latest report of each peer, by host number. */
     private final SortedMap<Integer, KnownPeers.Peer> peerReports = new TreeMap<>();
@@ -168,7 +168,7 @@ private final World initialWorld;
                     /* channelDisabled= */ false, scenario.hosts(), List.of(), Set.copyOf(names.values()), names);
         }
         this.reconciler = new Reconciler(swarmConfig(), environment(setup), setup.gate(), this, process::wake);
-this.initialWorld = reconciler.world();
+        this.initialWorld = reconciler.world();
     }
 
     /** Connects the reconciler to the simulation. One {@link SimulatedDockerApi} implements all four gateways. */
@@ -441,8 +441,10 @@ this.initialWorld = reconciler.world();
         for (SimulatedHost target : simulation.hosts) {
             Optional<SimulatedAgent> peer = tryConnect(target);
             if (peer.isPresent()) {
-// The first round completes only when Docker has responded, but an agent reports from its start.
-if (cachedReport == null) { cachedReport = reportOf(latestRound == null ? initialWorld : latestRound.world()); }
+                // The first round completes only when Docker has responded, but an agent reports from its start.
+                if (cachedReport == null) {
+                    cachedReport = reportOf(latestRound == null ? initialWorld : latestRound.world());
+                }
                 peer.get().receiveReport(host, cachedReport);
             }
         }
