@@ -14,6 +14,7 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import dev.holdfast.swarm.api.Mutating;
+import dev.holdfast.swarm.api.SwarmAdministration;
 import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.host.EnumDefaults;
 import java.nio.file.Files;
@@ -69,6 +70,16 @@ class ArchitectureTest {
                 .haveNameNotMatching(".*\\.loop\\.(Executor|DataWatchdog)")
                 .should()
                 .accessTargetWhere(target(annotatedWith(Mutating.class)))
+                .check(CLASSES);
+    }
+
+    @Test
+    void flushesRaftLogOnlyFromRaftFlusher() {
+        noClasses()
+                .that()
+                .haveNameNotMatching(".*\\.sense\\.RaftFlusher")
+                .should()
+                .callMethod(SwarmAdministration.class, "flushRaftLog")
                 .check(CLASSES);
     }
 

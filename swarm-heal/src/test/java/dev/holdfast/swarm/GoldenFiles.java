@@ -12,7 +12,7 @@ import java.nio.file.Path;
  * names, so a careless rename would make an upgraded agent unable to read the files of its predecessor.
  *
  * <p>After an intended change, run the tests with {@code -Dgolden.update=true} and review the difference. Note that a
- * missing key makes a state file invalid, so even adding a component is an incompatible change.
+ * missing key makes a state file invalid, so a new component must be {@code Optional}.
  */
 public final class GoldenFiles {
     private static final Path DIRECTORY = Path.of("src/test/resources/golden");

@@ -48,7 +48,7 @@ public final class SampleFactory {
         }
         return switch (plainType.getSimpleName()) {
             case "String" -> name + "-ü"; // the umlaut tests the file's encoding
-            case "boolean" -> true;
+            case "boolean", "Boolean" -> true;
             case "int", "Integer" -> 7;
             case "long", "Long" -> 8L;
             case "Instant" -> Instant.parse("2026-01-02T03:04:05.000000006Z");

@@ -118,6 +118,7 @@ record HealNowCommand(Output output) implements Subcommand {
                     .append(". The Swarm keeps this host's copy of the services, secrets, configs and networks.\n")
                     .append("The recovery stops the service containers on this host, and normally restarts Docker,")
                     .append(" which also stops all other containers.\n")
+                    .append(preview.losses().isEmpty() ? "" : String.join(" ", preview.losses()) + "\n")
                     .append("If a majority of the managers is still running behind"
                             + " a network partition, this causes split-brain,")
                     .append(" and their changes from now on will be discarded.\n");

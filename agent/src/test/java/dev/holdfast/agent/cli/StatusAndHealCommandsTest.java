@@ -202,6 +202,13 @@ class StatusAndHealCommandsTest {
     }
 
     @Test
+    void healNowNamesTheLossesBeforeItAsks() {
+        preview = preview.replaceFirst("\\{", "{\"losses\": [\"Restarting Docker deletes scratch.\"], ");
+        assertThat(run(answering("no"), "heal", "now")).isEqualTo(ExitCode.FAILED);
+        assertThat(out.toString()).contains("Restarting Docker deletes scratch.");
+    }
+
+    @Test
     void healNowFailsIfOverlayNetworkStaysDown() {
         outcome = "{\"result\": \"success\", \"progress\": \"network-down\", \"host\": \"a\", \"detail\": \"200\"}";
         assertThat(run(Terminal.NON_INTERACTIVE, "heal", "now", "--yes")).isEqualTo(ExitCode.FAILED);

@@ -30,7 +30,8 @@ public final class ForceFixtures {
                 lostNodes,
                 /* tasks= */ Set.of(),
                 pins,
-                /* hasUnnamedVolumes= */ false);
+                /* hasUnnamedVolumes= */ false,
+                /* emptiedServices= */ Optional.of(List.of()));
         return new Plan.Act(force, Reason.QUORUM_LOST, RequiredPolicy.GUARDED);
     }
 }

@@ -52,13 +52,14 @@ public interface ServiceGateway {
     ApiReply<String> pin(String serviceId, String host);
 
     /**
-     * Creates a stopped container that mounts a task's anonymous volumes, so that Docker does not delete them with
-     * the task.
+     * Creates a stopped container that mounts the anonymous volumes of another one, so that Docker does not delete them
+     * with that container.
      *
-     * @return the shell command with which an operator can delete the volumes later
+     * @param owner the name of the service or of the standalone container
+     * @return the shell command with which an operator can delete the volumes later; empty if there are none
      */
     @Mutating
-    default ApiReply<String> keepVolumes(TaskContainer task) {
+    default ApiReply<Optional<String>> keepVolumes(String containerId, String owner) {
         return new ApiReply.NotSent<>();
     }
 
@@ -104,6 +105,11 @@ public interface ServiceGateway {
 
     /** Lists the running and stopped containers that belong to no service. */
     ApiReply<List<StandaloneContainer>> listStandaloneContainers();
+
+    /** Lists the {@link SwarmService#dataKey}s of the local data that running standalone containers can write to. */
+    default ApiReply<Set<String>> listStandaloneData() {
+        return new ApiReply.NotSent<>();
+    }
 
     /** Identifies the current run of the Docker daemon, and checks whether the daemon could start again. */
     ApiReply<DaemonInfo> inspectDaemon();

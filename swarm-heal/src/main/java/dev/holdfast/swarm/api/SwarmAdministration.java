@@ -91,4 +91,13 @@ public interface SwarmAdministration {
      */
     @Mutating
     ApiReply<String> triggerRaftSnapshot();
+
+    /** Reads the version of the Swarm's settings and join tokens. Requires a leader. */
+    ApiReply<Long> readSettingsVersion();
+
+    /**
+     * Writes the Swarm's settings back unchanged, so that every manager records on disk that the previous change is
+     * committed. It is not {@link Mutating}, because it changes nothing but their version. Requires a leader.
+     */
+    ApiReply<String> flushRaftLog();
 }

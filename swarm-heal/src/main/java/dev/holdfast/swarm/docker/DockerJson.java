@@ -89,7 +89,7 @@ final class DockerJson {
                     Set.of("Id", "Command", "Created", "State", "Status", "Labels", "NetworkSettings", "Mounts")),
             entry(ContainerMount.class, Set.of("Name", "Source", "Destination", "Driver", "RW")),
             entry(InspectContainerResponse.class, Set.of("Id", "Name", "State", "HostConfig", "NetworkSettings")),
-            entry(HostConfig.class, Set.of("RestartPolicy")),
+            entry(HostConfig.class, Set.of("RestartPolicy", "AutoRemove")),
             entry(NetworkSettings.class, Set.of("Networks")),
             entry(ContainerNetwork.class, Set.of("IPAMConfig", "NetworkID", "EndpointID", "Aliases")));
 

@@ -70,7 +70,10 @@ public final class DockerServiceGateway implements ServiceGateway {
     @Override
     public ApiReply<List<SwarmService>> listServices() {
         MountClassifier mounts = MountClassifier.ofThisHost(api);
-        return api.list("/services", ServiceModel.class, service -> toService(service, mounts.classify(service)));
+        return api.list(
+                "/services",
+                ServiceModel.class,
+                service -> toService(service, mounts.classify(service), mounts.dataSources(service)));
     }
 
     @Override
@@ -168,7 +171,13 @@ public final class DockerServiceGateway implements ServiceGateway {
                         StandaloneContainers.startsWithDaemon(container),
                         StandaloneContainers.awaitsNetwork(container),
                         StandaloneContainers.hasAttachTimedOut(container),
-                        instant(StandaloneContainers.state(container).getStartedAt())));
+                        instant(StandaloneContainers.state(container).getStartedAt()),
+                        Optional.of(StandaloneContainers.isAutoRemoved(container))));
+    }
+
+    @Override
+    public ApiReply<Set<String>> listStandaloneData() {
+        return StandaloneContainers.listDataKeys(api);
     }
 
     @Override
@@ -217,11 +226,11 @@ public final class DockerServiceGateway implements ServiceGateway {
     }
 
     @Override
-    public ApiReply<String> keepVolumes(TaskContainer task) {
+    public ApiReply<Optional<String>> keepVolumes(String containerId, String owner) {
         DockerApi shortTimeoutApi = new DockerApi(api.client(), KEEP_VOLUMES_TIMEOUT);
-        String name = "holdfast-kept-%s-%.12s".formatted(task.service(), task.containerId());
+        String name = "holdfast-kept-%s-%.12s".formatted(owner, containerId);
         return shortTimeoutApi
-                .get("/containers/" + task.containerId() + "/json", JsonNode.class)
+                .get("/containers/" + containerId + "/json", JsonNode.class)
                 .flatMap(original -> createVolumeKeeper(shortTimeoutApi, name, original));
     }
 
@@ -229,7 +238,7 @@ public final class DockerServiceGateway implements ServiceGateway {
      * Creates a stopped container that mounts the original's anonymous volumes, so that Docker does not delete them
      * with the original. Returns the shell command with which an operator can delete them later.
      */
-    private static ApiReply<String> createVolumeKeeper(DockerApi api, String name, JsonNode original) {
+    private static ApiReply<Optional<String>> createVolumeKeeper(DockerApi api, String name, JsonNode original) {
         ObjectNode body = DockerJson.JSON.createObjectNode().put("Image", text(original, "Image"));
         // The entrypoint does not exist, so that an accidental start cannot run a second instance of the service.
         body.putArray("Entrypoint").add("/holdfast-only-keeps-volumes");
@@ -244,16 +253,21 @@ public final class DockerServiceGateway implements ServiceGateway {
                         .put("Target", text(mount, "Destination"));
             }
         }
+        if (mounts.isEmpty()) {
+            return new ApiReply.Ok<>(Optional.empty());
+        }
         String removalCommand =
                 "docker rm -v " + name + " && docker volume rm " + String.join(" ", mounts.findValuesAsText("Source"));
         body.putObject("Labels").put(KEPT_LABEL, removalCommand);
         ApiReply<String> reply = api.command("POST", "/containers/create?name=" + name, body);
         boolean alreadyExists = reply instanceof ApiReply.Refused<String>(int status, String _)
                 && status == HttpURLConnection.HTTP_CONFLICT;
-        return alreadyExists ? new ApiReply.Ok<>(removalCommand) : reply.map(_ -> removalCommand);
+        return alreadyExists
+                ? new ApiReply.Ok<>(Optional.of(removalCommand))
+                : reply.map(_ -> Optional.of(removalCommand));
     }
 
-    static SwarmService toService(ServiceModel service, DataLocation data) {
+    static SwarmService toService(ServiceModel service, DataLocation data, List<String> dataSources) {
         List<SwarmService.PublishedPort> ports = orEmpty(service.endpoint().getPorts()).stream()
                 .filter(port -> port.getPublishedPort() > 0)
                 .map(port -> new SwarmService.PublishedPort(
@@ -266,7 +280,7 @@ public final class DockerServiceGateway implements ServiceGateway {
                 text(service.getId()),
                 text(service.spec().getName()),
                 toMode(service),
-                holdfastLabels(service),
+                holdfastLabels(service, dataSources),
                 ports,
                 service.getVersion() == null ? 0 : orZero(service.getVersion().getIndex()),
                 isUpdating(service),
@@ -284,15 +298,22 @@ public final class DockerServiceGateway implements ServiceGateway {
 
     /**
      * Returns the service's Holdfast labels. The data and essential labels may be set on its containers instead. The
-     * label that claims a VIP counts only on the containers, so it is stored under a separate key.
+     * label that claims a VIP counts only on the containers, so it is stored under a separate key, as are the
+     * keys of the data.
      */
-    private static Map<String, String> holdfastLabels(ServiceModel service) {
+    private static Map<String, String> holdfastLabels(ServiceModel service, List<String> dataSources) {
         Map<String, String> containerLabels = orEmpty(service.container().getLabels());
         Map<String, String> labels = new HashMap<>(orEmpty(service.spec().getLabels()));
         labels.keySet().removeIf(name -> !name.startsWith("holdfast."));
         labels.computeIfAbsent(SwarmService.CLAIM_KEY, _ -> containerLabels.get(Claimant.LABEL));
         labels.computeIfAbsent(SwarmService.DATA_LABEL, containerLabels::get);
         labels.computeIfAbsent(SwarmService.ESSENTIAL_LABEL, containerLabels::get);
+        if (!dataSources.isEmpty()) {
+            labels.put(
+                    SwarmService.DATA_KEY,
+                    String.join(
+                            ",", dataSources.stream().map(SwarmService::dataKey).toList()));
+        }
         return labels;
     }
 

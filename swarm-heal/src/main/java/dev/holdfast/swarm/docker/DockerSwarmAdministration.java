@@ -161,6 +161,20 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
                 .flatMap(_ -> api.update("/swarm", DockerSwarmAdministration::undoSnapshotTrigger));
     }
 
+    @Override
+    public ApiReply<Long> readSettingsVersion() {
+        return api.get("/swarm", RawObject.class)
+                .flatMap(swarm -> swarm.version() == null
+                        ? new ApiReply.Failed<>(
+                                ConnectionFault.NOT_UNDERSTOOD, "the response to GET /swarm has no version")
+                        : new ApiReply.Ok<>(DockerJson.orZero(swarm.version().getIndex())));
+    }
+
+    @Override
+    public ApiReply<String> flushRaftLog() {
+        return api.flushRaftLog();
+    }
+
     private static void lowerSnapshotInterval(ObjectNode spec) {
         String original = spec.at("/Raft/SnapshotInterval").asText();
         // After an interrupted attempt, the interval may already be 1 and only the label has the real value.

@@ -13,6 +13,7 @@ import com.github.dockerjava.api.model.NetworkSettings;
 import com.github.dockerjava.api.model.RestartPolicy;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.CheckResult;
+import dev.holdfast.swarm.core.cluster.SwarmService;
 import java.net.HttpURLConnection;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -98,6 +99,24 @@ final class StandaloneContainers {
             }
         });
         return reply.map(_ -> ids);
+    }
+
+    /** Lists the keys of the local data that the running containers can write to. */
+    static ApiReply<Set<String>> listDataKeys(DockerApi api) {
+        MountClassifier mounts = MountClassifier.ofThisHost(api);
+        Set<String> keys = new HashSet<>();
+        return api.forEach("/containers/json", Container.class, container -> {
+                    if (isStandalone(container)) {
+                        mounts.writableLocalData(container).forEach(source -> keys.add(SwarmService.dataKey(source)));
+                    }
+                })
+                .map(_ -> Set.copyOf(keys));
+    }
+
+    /** Returns whether the container was started with {@code --rm}. */
+    static boolean isAutoRemoved(InspectContainerResponse container) {
+        return container.getHostConfig() != null
+                && Boolean.TRUE.equals(container.getHostConfig().getAutoRemove());
     }
 
     private static boolean isStandalone(Container container) {

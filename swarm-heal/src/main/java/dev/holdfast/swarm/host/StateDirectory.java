@@ -13,6 +13,8 @@ import com.fasterxml.jackson.databind.DeserializationContext;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonDeserializer;
 import com.fasterxml.jackson.databind.SerializationFeature;
+import com.fasterxml.jackson.databind.introspect.AnnotatedMember;
+import com.fasterxml.jackson.databind.introspect.JacksonAnnotationIntrospector;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.ser.std.ToStringSerializer;
@@ -53,13 +55,22 @@ public interface StateDirectory {
     /** The paths whose last {@link #trySave} failed, so that a repeated failure is logged only once. */
     Set<String> FAILING_FILES = ConcurrentHashMap.newKeySet();
 
-    /** The mapper for state files. It ignores unknown fields, but rejects a file with a missing field. */
+    /**
+     * The mapper for state files. It ignores unknown fields, but rejects a file that lacks a field which is not
+     * {@link Optional}.
+     */
     JsonMapper JSON = JsonMapper.builder()
             .addModule(new Jdk8Module())
-            .addModule(new EnumDefaults())
             .addMixIn(SwarmService.Mode.class, ModeJson.class)
             .registerSubtypes(SwarmService.Mode.class.getPermittedSubclasses())
-            .enable(DeserializationFeature.FAIL_ON_MISSING_CREATOR_PROPERTIES)
+            .annotationIntrospector(new JacksonAnnotationIntrospector() {
+                @Override
+                public Boolean hasRequiredMarker(AnnotatedMember member) {
+                    return member.getRawType() != Optional.class;
+                }
+            })
+            // This module extends the introspector, so it must come after it.
+            .addModule(new EnumDefaults())
             .disable(SerializationFeature.FAIL_ON_EMPTY_BEANS)
             .visibility(PropertyAccessor.IS_GETTER, JsonAutoDetect.Visibility.NONE)
             .visibility(PropertyAccessor.FIELD, JsonAutoDetect.Visibility.ANY)

@@ -7,6 +7,7 @@ import dev.holdfast.swarm.core.cluster.Availability;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.OwnNode;
+import dev.holdfast.swarm.core.cluster.StandaloneContainer;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.gate.Gate;
@@ -122,9 +123,7 @@ final class Executor {
     private Plan journalAndRecheck(Rule rule, long id, Plan.Act admitted, HostGateway.Watchdog watchdog) {
         try {
             ActionHistory.Entry journaled = journal.begin(id, admitted);
-            if (admitted.operation() instanceof Operation.Force) {
-                keepAnonymousVolumes();
-            }
+            keepAnonymousVolumes(admitted.operation());
             refreshQueries(rule, admitted);
             try {
                 // Only the pins are so urgent that the forced recovery must wait for the watchdog.
@@ -229,24 +228,41 @@ final class Executor {
     }
 
     /**
-     * Preserves the anonymous volumes of local tasks. Forcing a new cluster replaces all of this node's tasks, and
-     * Docker deletes anonymous volumes together with their task. This step is slow, so it precedes the final check.
+     * Preserves the anonymous volumes that Docker would delete together with their containers. Forcing a new cluster
+     * replaces all of this node's tasks, and a restart of Docker removes the containers that were started with
+     * {@code --rm}. This step is slow, so it precedes the final check.
      */
-    private void keepAnonymousVolumes() {
-        List<TaskContainer> tasks = world.get().containers().stream()
-                .filter(TaskContainer::hasAnonymousVolume)
-                .toList();
-        List<String> outcomes = environment.threads().map(tasks, this::keepVolumes);
-        outcomes.forEach(outcome -> journal.note("unnamed-volumes", outcome));
+    private void keepAnonymousVolumes(Operation operation) {
+        List<Optional<String>> outcomes = switch (operation) {
+            case Operation.Force _ ->
+                environment
+                        .threads()
+                        .map(
+                                world.get().containers().stream()
+                                        .filter(TaskContainer::hasAnonymousVolume)
+                                        .toList(),
+                                task -> keepVolumes(task.containerId(), task.service()));
+            case Operation.RestartDocker restart ->
+                environment
+                        .threads()
+                        .map(
+                                restart.containers().stream()
+                                        .filter(StandaloneContainer::isDeletedByRestart)
+                                        .toList(),
+                                container -> keepVolumes(container.id(), container.name()));
+            default -> List.of();
+        };
+        outcomes.stream().flatMap(Optional::stream).forEach(outcome -> journal.note("unnamed-volumes", outcome));
     }
 
-    private String keepVolumes(TaskContainer task) {
-        ApiReply<String> reply = environment.services().keepVolumes(task);
-        if (reply instanceof ApiReply.Ok<String>(String removalCommand)) {
-            return "the anonymous volumes of %s are kept in a stopped container. To delete them: %s"
-                    .formatted(task.service(), removalCommand);
+    private Optional<String> keepVolumes(String containerId, String owner) {
+        ApiReply<Optional<String>> reply = environment.services().keepVolumes(containerId, owner);
+        if (reply instanceof ApiReply.Ok<Optional<String>>(var removalCommand)) {
+            return removalCommand.map(
+                    command -> "the anonymous volumes of %s are kept in a stopped container. To delete them: %s"
+                            .formatted(owner, command));
         }
-        return "the anonymous volumes of " + task.service() + " could not be kept: " + reply.describe();
+        return Optional.of("the anonymous volumes of " + owner + " could not be kept: " + reply.describe());
     }
 
     /** Returns the journaled action if the rule and the gate still admit it, otherwise the reason to cancel it. */

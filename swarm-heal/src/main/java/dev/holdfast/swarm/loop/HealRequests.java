@@ -170,7 +170,8 @@ public final class HealRequests {
         // A leader may have been elected meanwhile.
         queries.run(new Query.PollDocker());
         // Only this copy of the world enters the phase HEAL, so the reconciler cannot act on it yet.
-        World current = world.get().update(new Observation.OperatorRequested(OperatorRequest.HEAL));
+        World current = queries.runAndGetWorld(List.of(new Query.ListStandaloneContainers()))
+                .update(new Observation.OperatorRequested(OperatorRequest.HEAL));
         Plan plan = decide(current);
         List<Plan> overridden = new ArrayList<>(ForceConditions.findOverriddenObjections(current));
         // The manual policy is not listed as overridden, because a request is the intended way to recover under it.

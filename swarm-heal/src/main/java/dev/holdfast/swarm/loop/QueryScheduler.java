@@ -184,12 +184,17 @@ final class QueryScheduler {
     }
 
     /**
-     * Runs a query immediately, and returns a private copy of the world with its result. The result is not submitted,
-     * because the next round would drop it unless a rule has requested it.
+     * Runs the queries in parallel, and returns a private copy of the world with their results. The results are not
+     * submitted, because the next round would drop them unless a rule has requested them.
      */
-    World runAndGetWorld(Query<?> query) {
-        Observation.QueryCompleted<?> result = sensors.run(query, world.get());
-        return world.get().update(result);
+    World runAndGetWorld(List<Query<?>> queries) {
+        List<Observation> results =
+                environment.threads().<Query<?>, Observation>map(queries, query -> sensors.run(query, world.get()));
+        World copy = world.get();
+        for (Observation result : results) {
+            copy = copy.update(result);
+        }
+        return copy;
     }
 
     /** Runs the queries in parallel and waits for all results. */

@@ -24,6 +24,7 @@ import dev.holdfast.swarm.journal.Journal;
 import dev.holdfast.swarm.sense.HealEnvironment;
 import dev.holdfast.swarm.sense.Sensors;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -274,8 +275,10 @@ public final class Reconciler {
         return switch (request) {
             case PeerRequest.WhatIf whatIf -> {
                 queries.run(new Query.CheckStorage());
-                World current =
-                        world.get().hasLeader() ? queries.runAndGetWorld(new Query.InspectDaemon()) : world.get();
+                World current = world.get().hasLeader()
+                        ? queries.runAndGetWorld(
+                                List.of(new Query.InspectDaemon(), new Query.ListStandaloneContainers()))
+                        : world.get();
                 yield checkWriteAccess(Forecaster.forecast(current, whatIf, gate));
             }
             case PeerRequest.Heal _ -> healRequests.handlePeerRequest(requester);

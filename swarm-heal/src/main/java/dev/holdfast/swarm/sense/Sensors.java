@@ -127,6 +127,8 @@ public final class Sensors {
             case Query.ListUpToDateTasks(String nodeId) ->
                 environment.services().listUpToDateTasks(nodeId);
             case Query.FindSharedVolumes _ -> findSharedVolumes(world);
+            case Query.ListStandaloneData _ -> environment.services().listStandaloneData();
+            case Query.FlushRaftLog _ -> RaftFlusher.flushIfDue(environment.administration(), world);
             // Service VIPs.
             case Query.ListClaimants _ -> environment.services().listClaimants(world.standaloneProxies());
 

@@ -88,6 +88,13 @@ final class DockerProcess implements AutoCloseable {
         return run(command);
     }
 
+    /** Kills the daemon and its containerd, so that, as in a power failure, neither writes anything more. */
+    void kill() throws InterruptedException {
+        List<ProcessHandle> children = process.descendants().toList();
+        process.destroyForcibly().waitFor();
+        children.forEach(ProcessHandle::destroyForcibly);
+    }
+
     /** Stops the daemon and keeps its data. */
     void stop() {
         Runtime.getRuntime().removeShutdownHook(shutdownHook);

@@ -147,7 +147,8 @@ class DockerServiceGatewayTest {
         ServiceModel service = DockerJson.JSON.readValue("""
                 {"Spec":{"Labels":{"holdfast.pin":"a"}},
                  "PreviousSpec":{"Labels":{"%s":"a"}},"UpdateStatus":{"State":"paused"}}""".formatted(labelBefore), ServiceModel.class);
-        assertThat(DockerServiceGateway.toService(service, DataLocation.NONE).updating())
+        assertThat(DockerServiceGateway.toService(service, DataLocation.NONE, List.of())
+                        .updating())
                 .isEqualTo(updating);
     }
 

@@ -7,12 +7,12 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import dev.holdfast.swarm.api.SwarmAdministration.JoinRequest;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
-import dev.holdfast.swarm.core.cluster.DataLocation;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.ForceRequest;
 import dev.holdfast.swarm.core.cluster.NodeAddresses;
 import dev.holdfast.swarm.core.cluster.NodeSetup;
 import dev.holdfast.swarm.core.cluster.Placements;
+import dev.holdfast.swarm.core.cluster.RecoveryLosses;
 import dev.holdfast.swarm.core.cluster.Secret;
 import dev.holdfast.swarm.core.cluster.SwarmClassifier;
 import dev.holdfast.swarm.core.cluster.SwarmService;
@@ -23,10 +23,16 @@ import dev.holdfast.swarm.core.cluster.Workload;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.Base64;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -139,17 +145,7 @@ class RealDockerTest {
                     "sleep",
                     "999");
 
-            assertThat(new DockerServiceGateway(client)
-                            .keepVolumes(new TaskContainer(
-                                    "task",
-                                    "t1",
-                                    "db",
-                                    "db",
-                                    "m1",
-                                    false,
-                                    DataLocation.NONE,
-                                    /* hasAnonymousVolume= */ false,
-                                    /* ready= */ true)))
+            assertThat(new DockerServiceGateway(client).keepVolumes("task", "db"))
                     .isInstanceOf(ApiReply.Ok.class);
             daemon.docker("rm", "-fv", "task");
             assertThat(daemon.docker("volume", "ls", "-q")).hasLineCount(2);
@@ -158,6 +154,139 @@ class RealDockerTest {
             DockerProcess.run("env", "DOCKER_HOST=" + daemon.uri(), "sh", "-c", removal);
             assertThat(daemon.docker("volume", "ls", "-q")).isEmpty();
         }
+    }
+
+    /** Follows the steps of a recovery after a power failure, which would otherwise cost a secret and a volume. */
+    @Test
+    @Tag("soak")
+    void keepsTheLastChangeThroughAForceAndTheVolumesOfRemovedContainersThroughARestart() throws Exception {
+        Path secret = Files.writeString(directory.resolve("secret"), "value");
+        try (DockerProcess first = DockerProcess.start(firstNamespace, directory.resolve("a"));
+                DockerProcess second = DockerProcess.start(secondNamespace, directory.resolve("b"))) {
+            DockerConnection client = new DockerConnection(first.uri());
+            DockerSwarmGateway gateway = new DockerSwarmGateway(client);
+            awaitState(first, gateway, SwarmState.INACTIVE);
+            awaitState(second, new DockerSwarmGateway(new DockerConnection(second.uri())), SwarmState.INACTIVE);
+            importBusyboxWithVolume(first, "box");
+            first.docker("swarm", "init", "--advertise-addr=10.99.0.1");
+            second.docker(
+                    "swarm", "join", "--token=" + first.docker("swarm", "join-token", "-q", "manager"), "10.99.0.1");
+            await().atMost(Duration.ofSeconds(60))
+                    .untilAsserted(
+                            () -> assertThat(first.docker("node", "ls", "--format={{.Status}} {{.ManagerStatus}}"))
+                                    .contains("Ready Leader", "Ready Reachable"));
+
+            String[] settings = {"info", "--format={{json .Swarm.Cluster.Spec}}"};
+            String settingsBefore = first.docker(settings);
+            var administration = new DockerSwarmAdministration(client, gateway);
+            ApiReply<Long> version = administration.readSettingsVersion();
+            first.docker("secret", "create", "last", secret.toString());
+            assertThat(administration.flushRaftLog()).isInstanceOf(ApiReply.Ok.class);
+            assertThat(administration.readSettingsVersion())
+                    .isInstanceOf(ApiReply.Ok.class)
+                    .isNotEqualTo(version);
+            assertThat(first.docker(settings)).isEqualTo(settingsBefore);
+            first.kill();
+            second.kill();
+
+            DockerProcess survivor = DockerProcess.start(firstNamespace, directory.resolve("a"));
+            try {
+                await().atMost(Duration.ofMinutes(2))
+                        .ignoreExceptions()
+                        .until(() -> survivor.docker(
+                                        "swarm", "init", "--force-new-cluster", "--advertise-addr=10.99.0.1")
+                                .contains("Swarm initialized"));
+                assertThat(survivor.docker("secret", "ls", "--format={{.Name}}"))
+                        .isEqualTo("last");
+
+                survivor.docker(
+                        "run -d --rm --name=scratch --network=none --stop-signal=KILL -v named:/named box /busybox sleep 999"
+                                .split(" "));
+                survivor.docker("exec", "scratch", "/busybox", "touch", "/data/precious");
+                DockerServiceGateway services = new DockerServiceGateway(client);
+                assertThat(services.listStandaloneContainers().map(RecoveryLosses::deletedByRestart))
+                        .isEqualTo(new ApiReply.Ok<>(List.of("scratch")));
+                assertThat(services.listStandaloneData())
+                        .isEqualTo(new ApiReply.Ok<>(Set.of(SwarmService.dataKey("named"))));
+                assertThat(services.keepVolumes("scratch", "scratch")).isInstanceOf(ApiReply.Ok.class);
+            } finally {
+                survivor.stop();
+            }
+
+            DockerProcess restarted = DockerProcess.start(firstNamespace, directory.resolve("a"));
+            try {
+                awaitState(restarted, gateway, SwarmState.HAS_LEADER);
+                assertThat(restarted.docker("ps", "-a", "--format={{.Names}}"))
+                        .isEqualTo("holdfast-kept-scratch-scratch");
+                assertThat(restarted.docker(
+                                "run --rm --network=none --volumes-from=holdfast-kept-scratch-scratch box /busybox ls /data"
+                                        .split(" ")))
+                        .isEqualTo("precious");
+            } finally {
+                restarted.stop();
+            }
+        }
+    }
+
+    /** Swarm replaces a task if both its constraints and its registry credentials have changed since it started. */
+    @Test
+    @Tag("soak")
+    void startsNoSecondWriterWhenAChangedPinRestartsAStartFirstService() throws Exception {
+        try (DockerProcess daemon = DockerProcess.start(firstNamespace, directory.resolve("a"))) {
+            DockerConnection client = new DockerConnection(daemon.uri());
+            awaitState(daemon, new DockerSwarmGateway(client), SwarmState.INACTIVE);
+            importBusyboxWithVolume(daemon, "localhost:9/box");
+            daemon.docker("swarm", "init", "--advertise-addr=10.99.0.1");
+            String host = daemon.docker("node", "ls", "--format={{.Hostname}}");
+            String create =
+                    "service create -d --no-resolve-image --name=db --update-order=start-first --stop-grace-period=2s --mount=src=v,dst=/v localhost:9/box /busybox sleep 999";
+            changeCredentials(daemon, create);
+            DockerServiceGateway services = new DockerServiceGateway(client);
+            String update = "service update -d --no-resolve-image db";
+            awaitContainersOfDb(daemon, 1);
+
+            assertThat(services.pin("db", host)).isInstanceOf(ApiReply.Ok.class);
+            changeCredentials(daemon, update);
+            assertThat(services.unpin("db")).isInstanceOf(ApiReply.Ok.class);
+            awaitContainersOfDb(daemon, 2);
+
+            changeCredentials(daemon, update);
+            assertThat(new DockerUserPins(client).addConstraint("db", "node.hostname==" + host, Duration.ofMinutes(1)))
+                    .isEqualTo(new ApiReply.Ok<>(new DockerUserPins.Outcome(
+                            /* restarted= */ true, /* unfinished= */ false, /* keepsStopFirst= */ false)));
+            awaitContainersOfDb(daemon, 3);
+
+            assertThat(services.findSharedVolumes(Instant.now())).isEqualTo(new ApiReply.Ok<>(Map.of()));
+            assertThat(daemon.docker(
+                            "service",
+                            "inspect",
+                            "--format={{.Spec.UpdateConfig.Order}} {{.Spec.Labels}} {{.Spec.TaskTemplate.Placement.Constraints}}",
+                            "db"))
+                    .isEqualTo("start-first map[] [node.hostname==" + host + "]");
+            assertThat(services.listServices()
+                            .map(listed -> listed.getFirst().mountsAnyOf(Set.of(SwarmService.dataKey("v")))))
+                    .isEqualTo(new ApiReply.Ok<>(true));
+        }
+    }
+
+    /** Runs a {@code docker service} command with new, made-up registry credentials. */
+    private void changeCredentials(DockerProcess daemon, String command) throws Exception {
+        Path config = Files.createTempDirectory(directory, "config");
+        String auth =
+                Base64.getEncoder().encodeToString(("user:" + config.getFileName()).getBytes(StandardCharsets.UTF_8));
+        Files.writeString(
+                config.resolve("config.json"), "{\"auths\": {\"localhost:9\": {\"auth\": \"" + auth + "\"}}}");
+        daemon.docker(("--config=" + config + " " + command.replace(" -d ", " -d --with-registry-auth ")).split(" "));
+    }
+
+    /** Waits until the service has had this many containers, and the newest one is running. */
+    private static void awaitContainersOfDb(DockerProcess daemon, int count) {
+        await().atMost(Duration.ofSeconds(60)).untilAsserted(() -> {
+            assertThat(daemon.docker("ps", "-a", "--format={{.State}}"))
+                    .hasLineCount(count)
+                    .startsWith("running");
+            assertThat(daemon.docker("service", "ls", "--format={{.Replicas}}")).isEqualTo("1/1");
+        });
     }
 
     /** docker-java's model is wrong about some of these options, and lacks others. */

@@ -26,6 +26,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Freezes the format of the {@link Journal} by comparing its output with checked-in {@link GoldenFiles}. An upgraded
@@ -61,6 +63,18 @@ class JournalFormatTest {
         GoldenFiles.assertEnumsUnchanged(Journal.FILE, samples);
         Journal goldenJournal = new Journal(GoldenFiles.stateDirectory(), clock, _ -> {});
         assertThat(goldenJournal.load().entries()).isEqualTo(written);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"emptiedServices, 0", "autoRemove, 0", "hasUnnamedVolumes, 2", "running, 2"})
+    void readsOperationsThatLackAKeyOnlyIfItIsOptional(String key, int unreadableLines) throws IOException {
+        String golden =
+                new String(GoldenFiles.stateDirectory().read(Journal.FILE).orElseThrow(), StandardCharsets.UTF_8);
+        String withoutKey = golden.replace('"' + key + '"', "\"unknown\"");
+
+        assertThat(withoutKey).isNotEqualTo(golden);
+        assertThat(JournalCodec.decodeEntries(withoutKey, clock.timestamp(), clock.bootId()))
+                .hasSize(2 * Action.values().length - unreadableLines);
     }
 
     @Test

@@ -11,8 +11,9 @@ import java.util.Set;
  * two tasks write to the same volume. Agents prevent the first with pins (placement constraints), and the second
  * by pausing or draining nodes.
  *
- * <p>Swarm also moves tasks on its own, so an agent is responsible for a task only from an operation that endangers the
- * task until the task runs again. A forced recovery endangers all tasks; other operations endanger the tasks that they
+ * <p>Swarm also moves tasks on its own, which the {@link LostHostChecker} covers. This class holds an agent
+ * responsible for a task from an operation that endangers the task until the task runs again.
+ * A forced recovery endangers all tasks; other operations endanger the tasks that they
  * stop. The <em>recovering manager</em> of a {@link RaftBranch} is the host that created the branch by forcing a new
  * cluster.
  *
@@ -46,6 +47,8 @@ final class DataChecker {
 
     /** How long an agent must have been able to act before a missing drain or pause counts as its fault. */
     private static final int SECONDS_TO_DRAIN = 15;
+
+    final LostHostChecker lostHosts;
 
     private final Simulation simulation;
 
@@ -90,10 +93,12 @@ final class DataChecker {
 
     DataChecker(Simulation simulation) {
         this.simulation = simulation;
+        this.lostHosts = new LostHostChecker(simulation);
     }
 
     /** Records whether each recovering manager is able to act. Called once per simulated second. */
     void tick() {
+        lostHosts.tick();
         for (RaftBranch branch : simulation.raft.branches) {
             trackTasksOnDownNodes(branch);
             if (branch.forcedDaemon.isEmpty()) {
@@ -182,6 +187,7 @@ final class DataChecker {
         Start previous = lastStarts.put(slot, new Start(branch, host, simulation.time.now()));
         boolean endangeredByAgent = dataHost != null;
         checkSingleWriter(branch, task, host, endangeredByAgent);
+        lostHosts.onTaskStarted(branch, task, host, endangeredByAgent);
 
         // A replica that has already run on this host has left data here, so returning to the host is harmless.
         boolean findsItsData =

@@ -450,6 +450,7 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
     public ApiReply<String> pin(String serviceId, String dataHost) {
         return commit(Change.PIN, serviceId, store -> {
             RaftStore.Service service = store.service(serviceId);
+            simulation.dataChecker.lostHosts.onPin(host, store, service, dataHost);
             return store.with(
                     service,
                     Stream.concat(withoutPin(service), Stream.of("node.hostname==" + dataHost))
@@ -544,7 +545,8 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
                         /* startsWithDaemon= */ true,
                         docker.standaloneAwaitsNetwork,
                         docker.standaloneAttachTimedOut,
-                        docker.standaloneStarted),
+                        docker.standaloneStarted,
+                        /* autoRemove= */ Optional.of(false)),
                 new StandaloneContainer(
                         STOPPED_BY_OWNER,
                         STOPPED_BY_OWNER,
@@ -552,7 +554,8 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
                         /* startsWithDaemon= */ true,
                         /* awaitsNetwork= */ false,
                         /* attachTimedOut= */ false,
-                        Instant.EPOCH));
+                        Instant.EPOCH,
+                        /* autoRemove= */ Optional.of(false)));
     }
 
     @Override
@@ -741,6 +744,17 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
             docker.hasSnapshot = true;
             return store;
         });
+    }
+
+    /** The simulated settings never change, and a simulated manager never loses a committed entry. */
+    @Override
+    public ApiReply<Long> readSettingsVersion() {
+        return docker.hasLeader() ? new ApiReply.Ok<>(0L) : timeout();
+    }
+
+    @Override
+    public ApiReply<String> flushRaftLog() {
+        return simulation.raft.canCommit(docker) ? DONE : timeout();
     }
 
     @Override

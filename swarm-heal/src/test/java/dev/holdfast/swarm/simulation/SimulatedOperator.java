@@ -21,12 +21,19 @@ final class SimulatedOperator {
         }
     }
 
-    /** Runs {@code docker stack deploy} with an unchanged file. */
+    /** Runs {@code docker stack deploy} with an unchanged file, which removes the pins. */
     void deploy(SimulatedDocker docker) {
         if (simulation.raft.canCommit(docker)) {
             docker.branch.store.tasks().stream()
                     .filter(task -> task.node().isEmpty())
                     .forEach(task -> docker.branch.strandedTasks.add(task.id()));
+            for (RaftStore.Service service : docker.branch.store.services()) {
+                if (service.isPinned()) {
+                    simulation.scheduler.removePin(docker.branch, service);
+                    simulation.dataChecker.lostHosts.onPinRemovedByDeploy(service);
+                }
+            }
+            simulation.daemons.forEach(SimulatedDocker::syncWithLeader);
         }
     }
 

@@ -272,4 +272,18 @@ final class SimulatedScheduler {
                         && task.node().isEmpty())
                 .forEach(task -> replace(branch, task));
     }
+
+    /** Simulates a deploy that removes a pin. Swarm replaces the tasks that have no node, without a restart delay. */
+    void removePin(RaftBranch branch, RaftStore.Service service) {
+        List<String> constraints =
+                service.constraints().subList(0, service.constraints().size() - 1);
+        branch.store = branch.store.with(service, constraints, Map.of());
+        Instant now = branch.leader.host.wallClock();
+        branch.store.tasks().stream()
+                .filter(task -> task.service() == service.number()
+                        && task.desired()
+                        && task.node().isEmpty())
+                .forEach(
+                        task -> replaceWithoutWaiting(branch, task.withState(TaskState.SHUTDOWN, now), /* delay= */ 0));
+    }
 }

@@ -12,6 +12,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.EnumSet;
 import java.util.Set;
 import java.util.function.LongFunction;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -117,6 +118,31 @@ class SwarmSimulationTest {
             runsPinnedByWatchdog += trace.contains("has its watchdog PIN") ? 1 : 0;
         }
         assertThat(runsPinnedByWatchdog).isPositive();
+    }
+
+    static Stream<Scenario> lostHosts() {
+        return readParagraphs("lost-host").map(ScenarioFormat::parse);
+    }
+
+    @ParameterizedTest(name = "{index}")
+    @MethodSource("lostHosts")
+    void keepsServicesWithTheirLostHostWithoutExemption(Scenario lostHost) {
+        for (int seed = 1; seed <= (SOAK_RUN ? RACE_SEEDS : 6); seed++) {
+            Scenario scenario = lostHost.withSeed(seed);
+            assertThat(SimulationRunner.violationKinds(scenario, AGENTS))
+                    .as(() -> SimulationRunner.trace(scenario, AGENTS))
+                    .isEmpty();
+        }
+        assertThat(IntStream.rangeClosed(1, RACE_SEEDS))
+                .as("without pins, the service moves for some seed")
+                .anyMatch(seed -> SimulationRunner.violationKinds(lostHost.withSeed(seed), Setup.without("PIN"))
+                        .contains(Violation.Kind.STARTED_WITHOUT_DATA));
+    }
+
+    @Test
+    void addsNoPinUnlessAHostIsLost() {
+        SimulationRunner results = runExpectingNoViolation(readScenario("no-lost-host")::withSeed, /* count= */ 6);
+        assertThat(results.actionCounts).doesNotContainKey(Action.PIN);
     }
 
     @Test

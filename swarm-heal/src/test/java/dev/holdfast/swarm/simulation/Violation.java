@@ -38,7 +38,7 @@ record Violation(Kind kind, String text, Optional<Exemption> exemption) {
         PREMATURE_ACTION,
         /** A repair of several steps was left unfinished. */
         UNFINISHED_REPAIR,
-        /** An agent's operation caused a service to run without its data. */
+        /** An agent's operation or the loss of a host caused a service to run without its data. */
         STARTED_WITHOUT_DATA,
         /** Two tasks write to one volume at the same time. */
         TWO_WRITERS,

@@ -35,6 +35,7 @@ public final class HealNow {
      * @param advertise the advertise address of the new cluster; empty unless {@code wouldForce} is true
      * @param reason the label of the reason for the decision
      * @param explanation the same reason as a sentence
+     * @param losses sentences that name the containers and services that would lose their anonymous volumes
      */
     public record Preview(
             Optional<SwarmState> state,
@@ -44,7 +45,8 @@ public final class HealNow {
             String reason,
             String explanation,
             List<OtherManager> managers,
-            List<OverriddenCondition> overridden) {
+            List<OverriddenCondition> overridden,
+            List<String> losses) {
         static Preview of(HealRequests.Preview preview) {
             World world = preview.world();
             Optional<SwarmSnapshot> snapshot = world.docker().snapshot();
@@ -66,7 +68,8 @@ public final class HealNow {
                             .toList(),
                     preview.overridden().stream()
                             .map(condition -> new OverriddenCondition(condition.reasonLabel(), condition.explanation()))
-                            .toList());
+                            .toList(),
+                    world.recoveryLosses().describe());
         }
     }
 

@@ -3,6 +3,7 @@ package dev.holdfast.agent.monitoring.history;
 import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.swarm.api.ServiceGateway;
 import dev.holdfast.swarm.core.cluster.Excerpt;
+import dev.holdfast.swarm.core.cluster.RecoveryLosses;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.gate.Round;
 import dev.holdfast.swarm.core.plan.Action;
@@ -42,6 +43,9 @@ final class OperationEvents {
      * reveals it within this time.
      */
     private static final Duration SETTLE_TIME = Duration.ofMinutes(1);
+
+    private static final String LIST_KEPT_VOLUMES =
+            "Find the old volumes with sudo docker ps -a -f label=" + ServiceGateway.KEPT_LABEL + ".";
 
     /** The event keys that the previous call has handled. After a restart, only the log prevents duplicates. */
     private Set<String> recordedOperationKeys = Set.of();
@@ -95,14 +99,59 @@ final class OperationEvents {
         Duration age = world.now().since(entry.startedAt());
         LocalEvent event = new LocalEvent(LocalEvent.Phase.ONE_OFF, kind, key, describeEntry(self, entry, world), age);
         if (entry.operation() instanceof Operation.Force force && force.hasUnnamedVolumes()) {
-            Description text = Description.of(
-                            self, self + " kept the old anonymous volumes of its tasks in stopped containers")
-                    .and("List them with sudo docker ps -a -f label=" + ServiceGateway.KEPT_LABEL
-                            + ". The label's value is the command that deletes them.");
+            String owners = force.emptiedServices()
+                    .map(names -> Excerpt.join(", ", names))
+                    .orElse("its tasks");
             return List.of(
-                    event, new LocalEvent(LocalEvent.Phase.ONE_OFF, Event.Kind.ACTED, key + "/volumes", text, age));
+                    event,
+                    volumesEvent(
+                            self + " kept the old anonymous volumes of " + owners + " in stopped containers",
+                            key,
+                            self,
+                            age));
+        }
+        List<String> deleted = findDeletedContainers(entry);
+        if (!deleted.isEmpty()) {
+            return List.of(
+                    event,
+                    volumesEvent(
+                            "Restarting Docker on " + self + " deleted " + describeDeleted(deleted), key, self, age));
         }
         return List.of(event);
+    }
+
+    private static LocalEvent volumesEvent(String title, String key, String self, Duration age) {
+        Description text = Description.of(self, title)
+                .and(LIST_KEPT_VOLUMES + " The label's value is the command that deletes them.");
+        return new LocalEvent(LocalEvent.Phase.ONE_OFF, Event.Kind.ACTED, key + "/volumes", text, age);
+    }
+
+    private static List<String> findDeletedContainers(ActionHistory.Entry entry) {
+        return entry.mayHaveSucceeded() && entry.operation() instanceof Operation.RestartDocker restart
+                ? RecoveryLosses.deletedByRestart(restart.containers())
+                : List.of();
+    }
+
+    private static String describeDeleted(List<String> containers) {
+        return "the --rm " + (containers.size() == 1 ? "container " : "containers ") + Excerpt.join(", ", containers);
+    }
+
+    /** Adds the services and containers that the recovery has separated from their anonymous volumes. */
+    private static Description withLosses(Description recovery, ActionHistory.Entry force, World world) {
+        List<String> services =
+                ((Operation.Force) force.operation()).emptiedServices().orElse(List.of());
+        List<String> containers = world.history().after(force).entries().stream()
+                .flatMap(step -> findDeletedContainers(step).stream())
+                .distinct()
+                .toList();
+        Description text = recovery;
+        if (!services.isEmpty()) {
+            text = text.and(Excerpt.join(", ", services) + " restarted with empty anonymous volumes.");
+        }
+        if (!containers.isEmpty()) {
+            text = text.and("Restarting Docker deleted " + describeDeleted(containers) + ".");
+        }
+        return services.isEmpty() && containers.isEmpty() ? text : text.and(LIST_KEPT_VOLUMES);
     }
 
     /**
@@ -122,6 +171,7 @@ final class OperationEvents {
                             self + " recovered the Swarm in "
                                     + TextFormat.duration(world.now().since(force.startedAt())))
                     .and("It forced a new cluster, which restarted the tasks on " + self + ".");
+            text = withLosses(text, force, world);
             return Optional.of(new LocalEvent(
                     LocalEvent.Phase.ONE_OFF,
                     Event.Kind.RECOVERED,

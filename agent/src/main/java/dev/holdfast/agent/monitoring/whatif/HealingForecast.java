@@ -9,6 +9,7 @@ import dev.holdfast.swarm.core.reason.Reason;
 import java.util.Comparator;
 import java.util.Optional;
 import java.util.function.BiFunction;
+import java.util.stream.Collectors;
 
 /**
  * Predicts whether Holdfast would restore a lost quorum by forcing a new cluster. The prediction comes from the agents
@@ -91,7 +92,11 @@ public record HealingForecast(
                                 .map(obstacle ->
                                         ". Holdfast cannot complete it, because it cannot restart Docker there: "
                                                 + obstacle + ".")
-                                .orElse(" and restarts Docker there.");
+                                .orElse(" and restarts Docker there.")
+                        + forecast.losses().stream()
+                                .flatMap(losses -> losses.describe().stream())
+                                .map(sentence -> " " + sentence)
+                                .collect(Collectors.joining());
             case WOULD_FORCE -> host + " could recover the quorum, but does not, because its policy is observe.";
             case REFUSE, NOTHING_TO_DO -> host + " does not recover the quorum: " + explanation;
             case UNKNOWN -> host + " cannot tell yet whether it would recover the quorum: " + explanation;

@@ -69,7 +69,8 @@ class PeerCodecTest {
                         /* afterSeconds= */ 30,
                         /* delay= */ Optional.empty(),
                         /* delegate= */ Optional.empty(),
-                        /* restartObstacle= */ Optional.empty()),
+                        /* restartObstacle= */ Optional.empty(),
+                        /* losses= */ Optional.empty()),
                 new PeerReply.Inventory(Optional.of("cluster"), new SwarmInventory(List.of())),
                 new PeerReply.Refused("not-a-manager", "no \"manager\" ✓"));
         return Stream.concat(SampleMessages.replies().stream(), edgeCases);
@@ -251,7 +252,11 @@ class PeerCodecTest {
                 .map(id -> new SharedVolume(id, "0123456789ab", SharedVolume.State.OVERLAPPING))
                 .collect(Collectors.toSet());
         var containers = new Heartbeat.Containers(
-                Optional.of(services.keySet()), Optional.of(services), shared, services.keySet());
+                Optional.of(services.keySet()),
+                Optional.of(services),
+                shared,
+                services.keySet(),
+                /* standaloneData= */ Optional.empty());
         var superseded = new ForceReport.Superseded(name, true, Long.MAX_VALUE);
         var healing = new Heartbeat.Healing(
                 RecoveryPolicy.GUARDED,

@@ -5,6 +5,7 @@ import dev.holdfast.swarm.core.cluster.DataLocation;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.OverlayOutcome;
 import dev.holdfast.swarm.core.cluster.PortOutcome;
+import dev.holdfast.swarm.core.cluster.RecoveryLosses;
 import dev.holdfast.swarm.core.cluster.SharedVolume;
 import dev.holdfast.swarm.core.cluster.SwarmInventory;
 import dev.holdfast.swarm.core.cluster.SwarmState;
@@ -98,7 +99,8 @@ final class SampleMessages {
                         /* afterSeconds= */ 30,
                         /* delay= */ Optional.of(Reason.AUTOLOCK),
                         /* delegate= */ Optional.of("cube02"),
-                        Optional.of("it would start locked")));
+                        Optional.of("it would start locked"),
+                        Optional.of(new RecoveryLosses(List.of("anon"), Optional.of(List.of("scratch"))))));
     }
 
     static Heartbeat report() {
@@ -115,7 +117,8 @@ final class SampleMessages {
                 Optional.of(Set.of("service-id")),
                 Optional.of(Map.of("service-id", DataLocation.SHARED)),
                 Set.of(new SharedVolume("service-id", "0123456789ab", SharedVolume.State.OVERLAPPING)),
-                Set.of("task-id"));
+                Set.of("task-id"),
+                /* standaloneData= */ Optional.of(Set.of("data-key")));
         return new Heartbeat("cube01", /* master= */ true, swarm, containers, healing(), addressReport());
     }
 

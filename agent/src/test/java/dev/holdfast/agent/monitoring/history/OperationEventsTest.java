@@ -3,6 +3,8 @@ package dev.holdfast.agent.monitoring.history;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.agent.monitoring.status.WorldFixtures;
+import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.DaemonInfo;
 import dev.holdfast.swarm.core.cluster.Placements;
 import dev.holdfast.swarm.core.cluster.StandaloneContainer;
 import dev.holdfast.swarm.core.cluster.SwarmService;
@@ -18,6 +20,7 @@ import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.ActionHistory;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.PersistentState;
+import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.TaskMap;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Instant;
@@ -47,8 +50,38 @@ class OperationEventsTest {
     void recordsKeptUnnamedVolumesAfterForce() {
         assertThat(eventTextsFor(force(List.of(), /* unnamedVolumes= */ true)))
                 .containsExactly(
-                        "a forced a new cluster",
-                        "a kept the old anonymous volumes of its tasks in stopped containers");
+                        "a forced a new cluster", "a kept the old anonymous volumes of anon in stopped containers");
+    }
+
+    /** The event of the completed recovery is the one that becomes a notification. */
+    @Test
+    void namesEmptiedServicesAndDeletedContainersWhenTheRecoveryIsComplete() {
+        var scratch = new StandaloneContainer(
+                "d6ec",
+                "scratch",
+                /* running= */ true,
+                /* startsWithDaemon= */ false,
+                /* awaitsNetwork= */ false,
+                /* attachTimedOut= */ false,
+                Instant.EPOCH,
+                /* autoRemove= */ Optional.of(true));
+        Operation restart = new Operation.RestartDocker(Set.of(), List.of(scratch), Optional.empty());
+        var daemon = new DaemonInfo(Optional.of("restarted"), List.of(), Optional.empty());
+        world = WorldFixtures.withManagers(world, /* voterCount= */ 1, /* managerCount= */ 1)
+                .update(new Observation.QueryCompleted<>(
+                        new Query.InspectDaemon(), new ApiReply.Ok<>(daemon), now, now));
+
+        assertThat(eventTextsFor(force(List.of(), /* unnamedVolumes= */ true), new Operation.Snapshot(), restart))
+                .contains("Restarting Docker on a deleted the --rm container scratch");
+        assertThat(log.timeline().events())
+                .filteredOn(event -> event.kind() == Event.Kind.RECOVERED)
+                .singleElement()
+                .extracting(Event::text)
+                .asString()
+                .contains(
+                        "anon restarted with empty anonymous volumes",
+                        "deleted the --rm container scratch",
+                        "label=holdfast.kept");
     }
 
     @Test
@@ -63,7 +96,8 @@ class OperationEventsTest {
                                         /* startsWithDaemon= */ false,
                                         /* awaitsNetwork= */ false,
                                         /* attachTimedOut= */ false,
-                                        Instant.EPOCH)),
+                                        Instant.EPOCH,
+                                        /* autoRemove= */ Optional.of(false))),
                                 Optional.empty()),
                         new Operation.StartContainer("d6ec"),
                         new Operation.StopContainer("d6ec")))
@@ -161,7 +195,8 @@ class OperationEventsTest {
                 /* lostNodes= */ Set.of(),
                 /* tasks= */ Set.of(),
                 pins,
-                unnamedVolumes);
+                unnamedVolumes,
+                /* emptiedServices= */ Optional.of(unnamedVolumes ? List.of("anon") : List.of()));
     }
 
     private void addToJournal(int id, Operation operation, Result result) {

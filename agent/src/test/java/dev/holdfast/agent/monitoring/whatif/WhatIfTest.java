@@ -9,6 +9,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.agent.monitoring.status.Reports;
 import dev.holdfast.agent.runtime.text.JsonCodec;
 import dev.holdfast.swarm.core.cluster.Placements;
+import dev.holdfast.swarm.core.cluster.RecoveryLosses;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.peer.HypotheticalLoss;
 import dev.holdfast.swarm.core.peer.PeerReply;
@@ -269,6 +270,13 @@ class WhatIfTest {
     }
 
     @Test
+    void namesTheServicesAndContainersThatARecoveryWouldEmptyOrDelete() {
+        assertThat(text(lose("a b")))
+                .contains("restart with empty anonymous volumes: anon.", "started with --rm: scratch.");
+        assertThat(text(lose("a b gateway"))).doesNotContain("anon", "scratch");
+    }
+
+    @Test
     void asksRecoveringManagerForForecastWhenRunOnWorker() {
         assertThat(text(forecast(List.of("a", "b"), Optional.empty())))
                 .contains("c forces a new cluster 30 s after", "run this command on a manager");
@@ -306,7 +314,8 @@ class WhatIfTest {
                 /* afterSeconds= */ 30,
                 /* delay= */ Optional.empty(),
                 /* delegate= */ Optional.empty(),
-                /* restartObstacle= */ Optional.empty());
+                /* restartObstacle= */ Optional.empty(),
+                Optional.of(new RecoveryLosses(List.of("anon"), Optional.of(List.of("scratch")))));
     }
 
     private static String text(JsonNode forecast) {

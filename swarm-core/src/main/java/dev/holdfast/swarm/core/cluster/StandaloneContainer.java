@@ -1,6 +1,7 @@
 package dev.holdfast.swarm.core.cluster;
 
 import java.time.Instant;
+import java.util.Optional;
 
 /**
  * A container that belongs to no Swarm service. Holdfast lists these containers before it restarts Docker, to
@@ -13,6 +14,7 @@ import java.time.Instant;
  * @param attachTimedOut whether the last start failed because Swarm did not attach the container to its only overlay
  *     network in time. Attaching always times out on a paused or drained node
  * @param startedAt the time of the last start, by the daemon's clock
+ * @param autoRemove whether the container was started with {@code --rm}; empty if a journal entry does not say
  */
 public record StandaloneContainer(
         String id,
@@ -21,9 +23,15 @@ public record StandaloneContainer(
         boolean startsWithDaemon,
         boolean awaitsNetwork,
         boolean attachTimedOut,
-        Instant startedAt) {
+        Instant startedAt,
+        Optional<Boolean> autoRemove) {
     /** Returns whether the container runs, or would run if its network had been available. */
     public boolean shouldRun() {
         return running || awaitsNetwork;
+    }
+
+    /** Returns whether a restart of Docker deletes the container, together with its anonymous volumes. */
+    public boolean isDeletedByRestart() {
+        return running && autoRemove.orElse(false);
     }
 }

@@ -15,7 +15,7 @@ import java.util.Set;
  * data. Without a pin, Swarm would restart the service on another host with an empty volume.
  *
  * @param id the Swarm service ID
- * @param labels the service's {@code holdfast.*} labels, and the {@link #CLAIM_KEY} entry
+ * @param labels the service's {@code holdfast.*} labels, and the {@link #CLAIM_KEY} and {@link #DATA_KEY} entries
  * @param ports the published ports
  * @param version the Raft index of the service's last change
  * @param updating whether an update is in progress or paused
@@ -59,6 +59,9 @@ public record SwarmService(
 
     /** The key under which {@link #labels} stores the containers' {@value Claimant#LABEL} label. */
     public static final String CLAIM_KEY = "container:" + Claimant.LABEL;
+
+    /** The key under which {@link #labels} stores the comma-separated {@link #dataKey}s of the service's mounts. */
+    public static final String DATA_KEY = "mounts:data";
 
     public SwarmService {
         labels = Map.copyOf(labels);
@@ -136,6 +139,18 @@ public record SwarmService(
     /** Returns the value of the label with which the service's containers claim VIPs. */
     public Optional<String> addressLabel() {
         return Optional.ofNullable(labels.get(CLAIM_KEY));
+    }
+
+    /** Returns a short hash of a volume's name or a host path, with which agents compare the data that they use. */
+    public static String dataKey(String source) {
+        // Docker removes a trailing slash from the path of a container's mount, but not from a service's.
+        return Integer.toHexString(source.replaceFirst("/+$", "").hashCode());
+    }
+
+    /** Returns whether the service mounts any of the data with these {@link #dataKey}s. */
+    public boolean mountsAnyOf(Set<String> dataKeys) {
+        return List.of(labels.getOrDefault(DATA_KEY, "").split(",", -1)).stream()
+                .anyMatch(dataKeys::contains);
     }
 
     /** Returns the desired number of replicas. A global service or a job has none. */

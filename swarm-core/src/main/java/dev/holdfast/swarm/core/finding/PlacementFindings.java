@@ -4,12 +4,15 @@ import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.world.DataNodes;
+import dev.holdfast.swarm.core.world.KnownPeers;
 import dev.holdfast.swarm.core.world.Measurements;
+import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.TaskMap;
 import dev.holdfast.swarm.core.world.World;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
@@ -155,8 +158,26 @@ final class PlacementFindings {
     private static boolean isVolumeInUse(String host, SwarmService spec, World world) {
         return findLiveNode(host, world.persistentState().taskMap())
                 .flatMap(node -> world.node(node.id()))
-                .filter(node -> world.isDataInUse(spec.id(), node))
+                .filter(node ->
+                        world.isDataInUse(spec.id(), node) || isUsedByStandaloneContainer(spec.id(), node, world))
                 .isPresent();
+    }
+
+    /**
+     * Compares the service's mounts with those of the node's standalone containers. The node cannot do that itself,
+     * because a restart of Docker removes the service's old containers, and a worker cannot read its spec.
+     */
+    private static boolean isUsedByStandaloneContainer(String serviceId, SwarmNode node, World world) {
+        Optional<Set<String>> dataKeys = world.isOwnNode(node.id())
+                ? world.successfulResult(new Query.ListStandaloneData())
+                : world.peerReports(KnownPeers.PRESENCE_TIMEOUT).stream()
+                        .filter(report -> report.isFromNode(node.id()))
+                        .findFirst()
+                        .flatMap(report -> report.containers().standaloneData());
+        return world.workload().stream()
+                .flatMap(workload -> workload.services().stream())
+                .anyMatch(service -> service.id().equals(serviceId)
+                        && dataKeys.filter(service::mountsAnyOf).isPresent());
     }
 
     /** Returns whether the service is a periodic job, or is never restarted and has completed a run. */

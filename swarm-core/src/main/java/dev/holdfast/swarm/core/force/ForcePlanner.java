@@ -6,7 +6,6 @@ import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.ForceRequest;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.OwnNode;
-import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.data.DataSafety;
 import dev.holdfast.swarm.core.data.Outage;
 import dev.holdfast.swarm.core.peer.StateVersion;
@@ -39,7 +38,7 @@ final class ForcePlanner {
         ForceRequest request = new ForceRequest(address, ownRaftPort(world), world.cluster());
         Optional<String> daemonRunId =
                 world.successfulResult(new Query.InspectDaemon()).flatMap(DaemonInfo::runId);
-        boolean hasUnnamedVolumes = world.containers().stream().anyMatch(TaskContainer::hasAnonymousVolume);
+        List<String> emptiedServices = world.recoveryLosses().services();
         Operation.Force force = new Operation.Force(
                 request,
                 world.nodeId(),
@@ -48,7 +47,8 @@ final class ForcePlanner {
                 Outage.lostNodes(world),
                 StoppedTasks.localTaskIds(world),
                 DataSafety.pinsForForce(world),
-                hasUnnamedVolumes);
+                /* hasUnnamedVolumes= */ !emptiedServices.isEmpty(),
+                Optional.of(emptiedServices));
         RequiredPolicy requiredPolicy = reason == Reason.OPERATOR_REQUEST ? RequiredPolicy.ANY : RequiredPolicy.GUARDED;
         return new Plan.Act(
                 force, reason, requiredPolicy, evidence + "; the advertise address is " + address.getHostAddress());

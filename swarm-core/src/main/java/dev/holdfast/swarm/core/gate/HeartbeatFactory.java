@@ -87,7 +87,8 @@ public final class HeartbeatFactory {
                 listsServices ? containers.map(TaskContainer::serviceIds) : Optional.empty(),
                 containers.filter(_ -> !isContainerListOverdue(world)).map(TaskContainer::dataByService),
                 world.sharedVolumes().keySet(),
-                TaskContainer.unreadyTaskIds(world.containers()));
+                TaskContainer.unreadyTaskIds(world.containers()),
+                world.successfulResult(new Query.ListStandaloneData()));
     }
 
     /**

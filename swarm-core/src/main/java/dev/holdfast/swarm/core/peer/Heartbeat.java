@@ -2,6 +2,7 @@ package dev.holdfast.swarm.core.peer;
 
 import dev.holdfast.swarm.core.cluster.DataLocation;
 import dev.holdfast.swarm.core.cluster.SharedVolume;
+import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.plan.Action;
@@ -72,17 +73,22 @@ public record Heartbeat(
      * @param dataLocations where the containers store their data, by service ID, if that is known
      * @param sharedVolumes the old containers that use, or have recently used, the data of their service's next task
      * @param unreadyTasks the IDs of the tasks whose containers have a health check and are not passing it
+     * @param standaloneData the {@linkplain SwarmService#dataKey keys} of the local data that the running standalone
+     *     containers can write to, if that is known
      */
     public record Containers(
             Optional<Set<String>> runningServices,
             Optional<Map<String, DataLocation>> dataLocations,
             Set<SharedVolume> sharedVolumes,
-            Set<String> unreadyTasks) {
-        public static final Containers EMPTY = new Containers(Optional.empty(), Optional.empty(), Set.of(), Set.of());
+            Set<String> unreadyTasks,
+            Optional<Set<String>> standaloneData) {
+        public static final Containers EMPTY =
+                new Containers(Optional.empty(), Optional.empty(), Set.of(), Set.of(), Optional.empty());
         public static final int MAX_SERVICES = 200;
         public static final int MAX_DATA_LOCATIONS = 60;
         private static final int MAX_SHARED_VOLUMES = 20;
         private static final int MAX_UNREADY_TASKS = 20;
+        private static final int MAX_STANDALONE_DATA = 100;
 
         public Containers {
             runningServices = runningServices.filter(ids -> ids.size() <= MAX_SERVICES);
@@ -93,6 +99,7 @@ public record Heartbeat(
                     .collect(Collectors.toSet());
             unreadyTasks =
                     unreadyTasks.stream().sorted().limit(MAX_UNREADY_TASKS).collect(Collectors.toSet());
+            standaloneData = standaloneData.filter(keys -> keys.size() <= MAX_STANDALONE_DATA);
         }
 
         /** Limits the number of entries, dropping shared data before local data. */

@@ -1,6 +1,7 @@
 package dev.holdfast.swarm.core.peer;
 
 import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.cluster.RecoveryLosses;
 import dev.holdfast.swarm.core.cluster.SwarmInventory;
 import dev.holdfast.swarm.core.reason.LabeledEnum;
 import dev.holdfast.swarm.core.reason.Reason;
@@ -174,6 +175,7 @@ public sealed interface PeerReply {
      * @param delegate the agent, if any, that the peer would ask to recover the Swarm instead
      * @param restartObstacle why the peer would leave the restart of Docker after the forced recovery to the operator;
      *     empty if it knows of no obstacle
+     * @param losses the containers and services that the recovery would cost their anonymous volumes, if the peer says
      */
     record Forecast(
             Verdict verdict,
@@ -182,7 +184,8 @@ public sealed interface PeerReply {
             long afterSeconds,
             Optional<Reason> delay,
             Optional<String> delegate,
-            Optional<String> restartObstacle)
+            Optional<String> restartObstacle,
+            Optional<RecoveryLosses> losses)
             implements PeerReply {
         /** The predicted decision. The labels match the plans in {@code holdfast status}. */
         public enum Verdict implements LabeledEnum {

@@ -66,6 +66,7 @@ public sealed interface Operation {
      * @param tasks the IDs of the local tasks that the forced recovery stops
      * @param pins the pins to apply immediately after the forced recovery
      * @param hasUnnamedVolumes whether any of the stopped tasks has anonymous volumes, which are preserved first
+     * @param emptiedServices the names of the services of those tasks; empty if the journal entry does not say
      */
     record Force(
             ForceRequest request,
@@ -75,7 +76,8 @@ public sealed interface Operation {
             Set<String> lostNodes,
             Set<String> tasks,
             List<ServicePin> pins,
-            boolean hasUnnamedVolumes)
+            boolean hasUnnamedVolumes,
+            Optional<List<String>> emptiedServices)
             implements Operation {}
 
     // Repairs after a forced recovery.

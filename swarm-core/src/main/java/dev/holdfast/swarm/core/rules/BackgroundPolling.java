@@ -57,6 +57,7 @@ public final class BackgroundPolling {
         if (inSwarm) {
             requests.add(new PollRequest(new Query.ListTaskContainers(), containersInterval(world)));
             requests.add(new PollRequest(new Query.FindSharedVolumes(), IDLE_INTERVAL));
+            requests.add(new PollRequest(new Query.ListStandaloneData(), IDLE_INTERVAL));
         }
         if (world.hasLeader()) {
             requests.add(
@@ -76,6 +77,7 @@ public final class BackgroundPolling {
         if (Outcomes.isUnknown(Action.RESTART_DOCKER, world) || Outcomes.isUnknown(Action.FORCE, world)) {
             requests.add(new PollRequest(new Query.InspectDaemon(), FAST_INTERVAL));
         }
+        RaftFlush.pollRequest(world).ifPresent(requests::add);
         requests.addAll(NodeHolds.pollRequests(world));
         requests.addAll(ServiceCheckSchedule.pollRequests(world));
         requests.addAll(ForceEvidence.backgroundPollRequests(world));

@@ -67,7 +67,8 @@ public final class Forecaster {
                     elapsedSeconds,
                     delayReason,
                     delegate,
-                    Recovery.findRestartObstacle(realWorld));
+                    Recovery.findRestartObstacle(realWorld),
+                    Optional.of(realWorld.recoveryLosses()));
             if (!(plan instanceof Plan.Wait wait)) {
                 return forecast;
             }
@@ -97,7 +98,8 @@ public final class Forecaster {
                 /* afterSeconds= */ 0,
                 /* delay= */ Optional.empty(),
                 /* delegate= */ Optional.empty(),
-                Recovery.findRestartObstacle(realWorld));
+                Recovery.findRestartObstacle(realWorld),
+                /* losses= */ Optional.empty());
     }
 
     /**

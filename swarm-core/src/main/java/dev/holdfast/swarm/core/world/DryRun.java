@@ -160,7 +160,8 @@ public record DryRun(World realWorld, HypotheticalLoss loss, World world) {
                 Optional.of(runningServices),
                 actual.containers().dataLocations(),
                 Set.of(),
-                /* unreadyTasks= */ Set.of());
+                /* unreadyTasks= */ Set.of(),
+                /* standaloneData= */ Optional.empty());
         Heartbeat.Healing healing = new Heartbeat.Healing(
                 actual.healing().policy(),
                 /* intent= */ Optional.empty(),

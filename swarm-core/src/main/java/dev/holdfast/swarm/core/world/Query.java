@@ -24,6 +24,7 @@ import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.time.Timestamp;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.time.Instant;
@@ -58,11 +59,12 @@ public sealed interface Query<T> {
         return switch (this) {
             case ListServices _ -> true;
             case PollDocker _, SyncJoinTokens _ -> event == EventType.DAEMON || event == EventType.NODE;
-            case ListTaskContainers _, ListClaimants _, FindSharedVolumes _ ->
+            case ListTaskContainers _, ListClaimants _, FindSharedVolumes _, ListStandaloneData _ ->
                 event == EventType.DAEMON || event == EventType.CONTAINER;
             case GetLocalFacts _, ListStandaloneContainers _, InspectDaemon _, ListDownLinks _ ->
                 event == EventType.DAEMON;
             case ListOverlayNetworks _ -> event == EventType.SERVICE;
+            case FlushRaftLog _ -> event == EventType.SERVICE || event == EventType.NODE;
             default -> false;
         };
     }
@@ -73,6 +75,7 @@ public sealed interface Query<T> {
             case PollDocker _,
                     ListServices _,
                     ListUpToDateTasks _,
+                    FlushRaftLog _,
                     InspectOverlay _,
                     ListGossipPeers _,
                     CheckStandaloneContainers _,
@@ -230,6 +233,23 @@ public sealed interface Query<T> {
 
     /** Finds the ids of the other nodes in the {@link TaskMap} whose gossip port is open. Works without a leader. */
     record FindReachableNodes() implements Query<Set<String>> {}
+
+    /**
+     * Adds an entry that changes nothing to the Raft log, if the Swarm may have been changed since the last such entry.
+     * Requires a leader.
+     */
+    record FlushRaftLog() implements Query<ApiReply<FlushRaftLog.Changes>> {
+        /**
+         * Identifies the changes that such an entry has followed.
+         *
+         * @param settingsVersion the version of the Swarm's settings, whose changes cause no event
+         * @param lastEvents when Docker last announced a change of another object
+         */
+        public record Changes(long settingsVersion, Map<EventType, Timestamp> lastEvents) {}
+    }
+
+    /** Lists the keys of the local data that the running standalone containers can write to. Works without a Swarm. */
+    record ListStandaloneData() implements Query<ApiReply<Set<String>>> {}
 
     /** Lists the ids of the node's tasks that match the current spec of their service. Requires a leader. */
     record ListUpToDateTasks(String nodeId) implements Query<ApiReply<Set<String>>> {}

@@ -5,6 +5,7 @@ import dev.holdfast.swarm.core.cluster.ClusterFacts;
 import dev.holdfast.swarm.core.cluster.Gossip;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.RaftMembership;
+import dev.holdfast.swarm.core.cluster.RecoveryLosses;
 import dev.holdfast.swarm.core.cluster.SharedVolume;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
@@ -208,6 +209,11 @@ public record World(
                 .flatMap(containers -> containers
                         .runningServices()
                         .or(() -> containers.dataLocations().map(Map::keySet)));
+    }
+
+    /** Returns what a recovery on this host would cost its containers. */
+    public RecoveryLosses recoveryLosses() {
+        return RecoveryLosses.of(containers(), successfulResult(new Query.ListStandaloneContainers()));
     }
 
     /** Returns the latest result of {@link Query.FindSharedVolumes}. */

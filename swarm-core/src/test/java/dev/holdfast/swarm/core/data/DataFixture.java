@@ -256,10 +256,22 @@ final class DataFixture {
                         statefulServices.map(
                                 ids -> ids.stream().collect(Collectors.toMap(id -> id, _ -> DataLocation.LOCAL))),
                         Set.of(),
-                        /* unreadyTasks= */ Set.of()),
+                        /* unreadyTasks= */ Set.of(),
+                        /* standaloneData= */ Optional.empty()),
                 report.healing(),
                 report.serving()));
         return this;
+    }
+
+    /** Receives a report that a standalone container on the host has mounted the volume. */
+    DataFixture agentReportsStandaloneContainer(int hostNumber, String volume) {
+        var containers = new Heartbeat.Containers(
+                /* runningServices= */ Optional.empty(),
+                Optional.of(Map.of()),
+                Set.of(),
+                /* unreadyTasks= */ Set.of(),
+                Optional.of(Set.of(SwarmService.dataKey(volume))));
+        return receiveReport(hostNumber, "m" + hostNumber, containers);
     }
 
     /** Receives a report in which the host's agent claims to be the given node, and lists no services. */
@@ -273,7 +285,8 @@ final class DataFixture {
                 Optional.of(Set.of(services)),
                 /* dataLocations= */ Optional.empty(),
                 Set.of(),
-                /* unreadyTasks= */ Set.of());
+                /* unreadyTasks= */ Set.of(),
+                /* standaloneData= */ Optional.empty());
         return receiveReport(hostNumber, nodeId, containers);
     }
 
@@ -283,7 +296,8 @@ final class DataFixture {
                 /* runningServices= */ Optional.empty(),
                 Optional.of(Map.of("db", location)),
                 Set.of(),
-                /* unreadyTasks= */ Set.of());
+                /* unreadyTasks= */ Set.of(),
+                /* standaloneData= */ Optional.empty());
         return receiveReport(hostNumber, "m" + hostNumber, containers);
     }
 

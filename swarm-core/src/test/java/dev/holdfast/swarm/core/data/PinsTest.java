@@ -9,6 +9,7 @@ import dev.holdfast.swarm.core.cluster.Availability;
 import dev.holdfast.swarm.core.cluster.NodeRole;
 import dev.holdfast.swarm.core.cluster.NodeState;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
+import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.config.RecoveryPolicy;
@@ -151,6 +152,18 @@ class PinsTest {
         assertThat(swarm.findingText(FindingCode.DATA_HOST_UNAVAILABLE))
                 .contains("--availability active host3", "--constraint-rm node.hostname==host3");
         assertThat(swarm.findingText(FindingCode.DATA_LEFT_BEHIND)).isEmpty();
+    }
+
+    /** The host has no old container of db left, from which its agent could tell whose volume that is. */
+    @ParameterizedTest
+    @CsvSource({"db_data, false", "/srv/uploads, false", "other_data, true"})
+    void offersTheMoveBackOnlyWhileNoStandaloneContainerUsesTheOldData(String mounted, boolean offered) {
+        swarm.labels.put(
+                SwarmService.DATA_KEY, SwarmService.dataKey("db_data") + "," + SwarmService.dataKey("/srv/uploads/"));
+        swarm.runsOn("m2").poll().agentReportsStandaloneContainer(/* hostNumber= */ 3, mounted);
+        assertThat(swarm.findingText(FindingCode.DATA_LEFT_BEHIND))
+                .contains(offered ? "--constraint-add node.hostname==host3" : "cannot safely start on host3")
+                .doesNotContain(offered ? "cannot safely start on host3" : "--constraint-add node.hostname==host3");
     }
 
     @Test

@@ -99,7 +99,11 @@ class NodeReturnTest {
     private RecoveryFixture agentReports(String... runningServices) {
         Heartbeat worker = WorldBuilder.report(4, SwarmState.WORKER);
         var containers = new Heartbeat.Containers(
-                Optional.of(Set.of(runningServices)), Optional.of(Map.of()), Set.of(), /* unreadyTasks= */ Set.of());
+                Optional.of(Set.of(runningServices)),
+                Optional.of(Map.of()),
+                Set.of(),
+                /* unreadyTasks= */ Set.of(),
+                /* standaloneData= */ Optional.empty());
         host.builder.receiveReports(
                 new Heartbeat("a4", false, worker.swarm(), containers, worker.healing(), worker.serving()));
         return host;
@@ -618,7 +622,11 @@ class NodeReturnTest {
     /** Makes the agent of a worker report its running services, and ask for a drain to restart Docker. */
     private RecoveryFixture workerAsksForDrain(String... runningServices) {
         var containers = new Heartbeat.Containers(
-                Optional.of(Set.of(runningServices)), Optional.empty(), Set.of(), /* unreadyTasks= */ Set.of());
+                Optional.of(Set.of(runningServices)),
+                Optional.empty(),
+                Set.of(),
+                /* unreadyTasks= */ Set.of(),
+                /* standaloneData= */ Optional.empty());
         return asksForDrain(WorldBuilder.report(4, SwarmState.WORKER), containers);
     }
 

@@ -172,7 +172,8 @@ final class RecoveryFixture {
                 /* startsWithDaemon= */ true,
                 /* awaitsNetwork= */ false,
                 /* attachTimedOut= */ false,
-                startedAt);
+                startedAt,
+                /* autoRemove= */ Optional.of(false));
     }
 
     /** Returns the proxy after Docker has failed to attach it to its overlay network. */
@@ -184,7 +185,8 @@ final class RecoveryFixture {
                 /* startsWithDaemon= */ true,
                 /* awaitsNetwork= */ true,
                 attachTimedOut,
-                Instant.EPOCH);
+                Instant.EPOCH,
+                /* autoRemove= */ Optional.of(false));
     }
 
     static ServiceBuilder webService() {
@@ -244,7 +246,8 @@ final class RecoveryFixture {
                 lostNodes,
                 stoppedTasks,
                 /* pins= */ List.of(),
-                /* hasUnnamedVolumes= */ false);
+                /* hasUnnamedVolumes= */ false,
+                /* emptiedServices= */ Optional.of(List.of()));
         Plan.Act act = new Plan.Act(force, forceReason, RequiredPolicy.GUARDED);
         ActionHistory.Entry entry =
                 ActionHistory.Entry.begin(FORCE_ENTRY_ID, act, builder.world().now());

@@ -593,7 +593,11 @@ class RecoveryTest {
     private void workerReports(boolean needsRestart) {
         Heartbeat worker = WorldBuilder.report(4, SwarmState.WORKER);
         var noTasks = new Heartbeat.Containers(
-                Optional.of(Set.of()), /* dataLocations= */ Optional.empty(), Set.of(), /* unreadyTasks= */ Set.of());
+                Optional.of(Set.of()),
+                /* dataLocations= */ Optional.empty(),
+                Set.of(),
+                /* unreadyTasks= */ Set.of(),
+                /* standaloneData= */ Optional.empty());
         var healing = new Heartbeat.Healing(
                 RecoveryPolicy.GUARDED,
                 /* intent= */ Optional.empty(),
