@@ -89,10 +89,12 @@ final class DockerProcess implements AutoCloseable {
     }
 
     /** Kills the daemon and its containerd, so that, as in a power failure, neither writes anything more. */
-    void kill() throws InterruptedException {
+    void kill() throws IOException, InterruptedException {
         List<ProcessHandle> children = process.descendants().toList();
         process.destroyForcibly().waitFor();
         children.forEach(ProcessHandle::destroyForcibly);
+        // A boot would clear this file. The next daemon would otherwise wait for the dead containerd.
+        Files.deleteIfExists(directory.resolve("exec/containerd/containerd.pid"));
     }
 
     /** Stops the daemon and keeps its data. */

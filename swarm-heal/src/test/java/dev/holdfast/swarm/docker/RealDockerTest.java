@@ -239,7 +239,7 @@ class RealDockerTest {
             daemon.docker("swarm", "init", "--advertise-addr=10.99.0.1");
             String host = daemon.docker("node", "ls", "--format={{.Hostname}}");
             String create =
-                    "service create -d --no-resolve-image --name=db --update-order=start-first --stop-grace-period=2s --mount=src=v,dst=/v localhost:9/box /busybox sleep 999";
+                    "service create -d --no-resolve-image --name=db --update-order=start-first --stop-grace-period=2s --mount=src=vol,dst=/v localhost:9/box /busybox sleep 999";
             changeCredentials(daemon, create);
             DockerServiceGateway services = new DockerServiceGateway(client);
             String update = "service update -d --no-resolve-image db";
@@ -264,7 +264,7 @@ class RealDockerTest {
                             "db"))
                     .isEqualTo("start-first map[] [node.hostname==" + host + "]");
             assertThat(services.listServices()
-                            .map(listed -> listed.getFirst().mountsAnyOf(Set.of(SwarmService.dataKey("v")))))
+                            .map(listed -> listed.getFirst().mountsAnyOf(Set.of(SwarmService.dataKey("vol")))))
                     .isEqualTo(new ApiReply.Ok<>(true));
         }
     }
