@@ -245,16 +245,19 @@ class RealDockerTest {
             String update = "service update -d --no-resolve-image db";
             awaitContainersOfDb(daemon, 1);
 
+            // As after a reboot, the task starts while the service is pinned.
             assertThat(services.pin("db", host)).isInstanceOf(ApiReply.Ok.class);
+            assertThat(services.forceUpdate("db")).isInstanceOf(ApiReply.Ok.class);
+            awaitContainersOfDb(daemon, 2);
             changeCredentials(daemon, update);
             assertThat(services.unpin("db")).isInstanceOf(ApiReply.Ok.class);
-            awaitContainersOfDb(daemon, 2);
+            awaitContainersOfDb(daemon, 3);
 
             changeCredentials(daemon, update);
             assertThat(new DockerUserPins(client).addConstraint("db", "node.hostname==" + host, Duration.ofMinutes(1)))
                     .isEqualTo(new ApiReply.Ok<>(new DockerUserPins.Outcome(
                             /* restarted= */ true, /* unfinished= */ false, /* keepsStopFirst= */ false)));
-            awaitContainersOfDb(daemon, 3);
+            awaitContainersOfDb(daemon, 4);
 
             assertThat(services.findSharedVolumes(Instant.now())).isEqualTo(new ApiReply.Ok<>(Map.of()));
             assertThat(daemon.docker(

@@ -34,7 +34,7 @@ final class AgentProcess extends VirtualTime.VirtualProcess implements Threads, 
 
     private static final long FINE_PERIOD_AFTER_ACTION = 6000;
     private static final long FINE_PERIOD_AFTER_MOVE = 6000;
- private static final long FINE_PERIOD_AFTER_START = 1000;
+    private static final long FINE_PERIOD_AFTER_START = 1000;
     private static final long CRASH_PRONE_AFTER_ACTION = 30_000;
     private static final long NANOS_PER_MILLI = 1_000_000;
     private static final int MAX_CRASHES = 4;
@@ -105,7 +105,8 @@ final class AgentProcess extends VirtualTime.VirtualProcess implements Threads, 
 
     private long roundPeriod() {
         if (time.now() - host.lastActionAt < FINE_PERIOD_AFTER_ACTION
-                || time.now() - host.simulation.scheduler.lastDataMoveAt < FINE_PERIOD_AFTER_MOVE || time.now() - startedAt < FINE_PERIOD_AFTER_START) {
+                || time.now() - host.simulation.scheduler.lastDataMoveAt < FINE_PERIOD_AFTER_MOVE
+                || time.now() - startedAt < FINE_PERIOD_AFTER_START) {
             return FINE_ROUND_PERIOD;
         }
         // Only a VRRP MASTER without a leader needs the full rate. Halving it elsewhere speeds up the simulation.
