@@ -117,6 +117,7 @@ record HealNowCommand(Output output) implements Subcommand {
                     .append(". The Swarm keeps this host's copy of the services, secrets, configs and networks.\n")
                     .append("The recovery stops the service containers on this host, and normally restarts Docker,")
                     .append(" which also stops all other containers.\n")
+                    .append(preview.losses().isEmpty() ? "" : String.join(" ", preview.losses()) + "\n")
                     .append(
                             "If the other managers are still running behind a network partition, services run on both sides until it ends.\n");
         } else {

@@ -29,10 +29,11 @@ final class AgentProcess extends VirtualTime.VirtualProcess implements Threads, 
      */
     private static final long ROUND_PERIOD = 1001;
 
-    /** The shorter period that applies after an action or a start, when the agent races with Swarm. */
+    /** The shorter period that applies while the agent races with Swarm: after an action, a start or a data move. */
     private static final long FINE_ROUND_PERIOD = 50;
 
     private static final long FINE_PERIOD_AFTER_ACTION = 6000;
+    private static final long FINE_PERIOD_AFTER_MOVE = 6000;
     private static final long FINE_PERIOD_AFTER_START = 1000;
     private static final long CRASH_PRONE_AFTER_ACTION = 30_000;
     private static final long NANOS_PER_MILLI = 1_000_000;
@@ -104,6 +105,7 @@ final class AgentProcess extends VirtualTime.VirtualProcess implements Threads, 
 
     private long roundPeriod() {
         if (time.now() - host.lastActionAt < FINE_PERIOD_AFTER_ACTION
+                || time.now() - host.simulation.scheduler.lastDataMoveAt < FINE_PERIOD_AFTER_MOVE
                 || time.now() - startedAt < FINE_PERIOD_AFTER_START) {
             return FINE_ROUND_PERIOD;
         }
