@@ -7,7 +7,6 @@ import dev.holdfast.agent.cluster.survey.HostSurvey;
 import dev.holdfast.agent.cluster.survey.InitRefusedException;
 import dev.holdfast.agent.cluster.survey.InitRefusedException.InitRefusal;
 import dev.holdfast.agent.cluster.survey.VipScan;
-import dev.holdfast.agent.runtime.text.HostCommands;
 import dev.holdfast.config.loader.ConfigHostChecks.Host;
 import dev.holdfast.config.loader.EffectiveSettings;
 import dev.holdfast.swarm.core.config.RecoveryPolicy;
@@ -136,12 +135,8 @@ record InitWizard(Output output, ParseResult parsed, HostSurvey host) {
                 EffectiveSettings::parseSharedAlertUrl);
     }
 
-    /** Returns the cluster's initial policy. A prompt is preceded by the trade-off. */
+    /** Returns the cluster's initial policy.  */
     PolicyChoice choosePolicy() {
-        if (isInteractive() && !parsed.hasMatchedOption("--policy")) {
-            output.err().print(HostCommands.adapt(PolicyChoice.TRADE_OFF));
-            output.err().flush();
-        }
         return new PolicyChoice(optionOrPrompt(
                 "--policy",
                 "Recovery policy (guarded, manual, or observe to only report problems)",

@@ -28,8 +28,8 @@ record SetCommand(Output output) implements Subcommand {
                         + " precedence on that host. There are three settings, and the first two can only be changed on a"
                         + " Swarm manager.")
                 .paragraph("'policy' controls what Holdfast may change in Docker. With 'guarded' (the default), it"
-                        + " makes protective repairs and forces a new cluster after a quorum loss, which can cause"
-                        + " split-brain during a network partition. With 'manual', it makes the same repairs, but on"
+                        + " makes protective repairs and forces a new cluster after a quorum loss."
+                        + " With 'manual', it makes the same repairs, but on"
                         + " quorum loss it sends a critical alert and waits for 'holdfast heal now'. With 'observe',"
                         + " it starts no change in Docker.")
                 .paragraph("'witnesses' lists the targets that a host must reach before it forces a new cluster"

@@ -225,8 +225,6 @@ class InitCommandTest {
         String question = "Recovery policy (guarded, manual, or observe to only report problems) [guarded]: ";
         assertThat(terminal.questions()).containsSequence(question, question);
         assertThat(err.toString()).contains("""
-                With the guarded policy, Holdfast recovers a lost Swarm quorum automatically, but a network partition can look like a power failure and cause split-brain.
-                The manual policy avoids that risk, but the Swarm then stays without a leader until the managers return or you run sudo holdfast heal now.
                 the policy must be guarded, manual or observe
                 """);
         assertThat(ConfigLoader.loadForCheck(file).config().swarm().heal().policy())

@@ -253,8 +253,8 @@ class StatusAndHealCommandsTest {
                         "VRRP role: MASTER\n",
                         "Policy: observe\n",
                         "Recovery decision: would force [quorum-lost]: new cluster\n",
-                        "Action: Forcing a new cluster restarts Docker, and risks split-brain if the other managers are"
-                                + " still running. If they are really down, enable automatic recovery with"
+                        "Action: Forcing a new cluster restarts Docker and its containers. If the other managers"
+                                + " are really down, enable automatic recovery with"
                                 + " sudo holdfast set policy guarded",
                         "Forced recoveries: 1 consecutive; the last one was ",
                         "Actions blocked since the agent started: witness-unreachable 2\n",

@@ -48,7 +48,7 @@ class ManualPolicyTest {
                         "The Swarm has no leader. Running containers are not affected, but Swarm cannot start or reschedule tasks."
                                 + " The tasks of the lost hosts are not replaced."
                                 + " Holdfast will not force a new cluster by itself, because the policy on h3 is manual.",
-                        "Action: Forcing a new cluster restarts Docker, and risks split-brain if the other managers are still running. If they are really down, and not just isolated by a network partition,"
+                        "Action: Forcing a new cluster restarts Docker and its containers. If the other managers are really down, and not just isolated by a network partition,"
                                 + " force one:",
                         "Action: sudo holdfast heal now   # on h3");
         Await.until(

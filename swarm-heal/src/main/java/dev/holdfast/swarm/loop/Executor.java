@@ -246,12 +246,12 @@ final class Executor {
 
     /**
      * Preserves the anonymous volumes that Docker would delete together with their containers. Forcing a new cluster
-     * replaces all of this node's tasks, and a restart of Docker removes the containers that were started with
-     * {@code --rm}. This step is slow, so it precedes the final check.
+     * or leaving the Swarm replaces all of this node's tasks, and a restart of Docker removes the containers that were
+     * started with {@code --rm}. This step is slow, so it precedes the final check.
      */
     private void keepAnonymousVolumes(Operation operation) {
         List<Optional<String>> outcomes = switch (operation) {
-            case Operation.Force _ ->
+            case Operation.Force _, Operation.Leave _ ->
                 environment
                         .threads()
                         .map(

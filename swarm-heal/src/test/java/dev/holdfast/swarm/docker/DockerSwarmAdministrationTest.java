@@ -1,7 +1,5 @@
 package dev.holdfast.swarm.docker;
 
-import dev.holdfast.swarm.core.cluster.SwarmContents;
-
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
@@ -14,6 +12,7 @@ import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.NetworkAttachment;
 import dev.holdfast.swarm.core.cluster.NodeAddresses;
 import dev.holdfast.swarm.core.cluster.Secret;
+import dev.holdfast.swarm.core.cluster.SwarmContents;
 import dev.holdfast.swarm.core.cluster.SwarmInventory;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -258,7 +257,8 @@ class DockerSwarmAdministrationTest {
                                         tuple("service web", "s1"),
                                         tuple("secret password", "x1"),
                                         tuple("network back", "n1"),
-                                        tuple("network ingress", "n0"), tuple("node pi2", "pi2"),
+                                        tuple("network ingress", "n0"),
+                                        tuple("node pi2", "pi2"),
                                         tuple("swarm settings or join tokens", "c1")));
     }
 
@@ -281,7 +281,7 @@ class DockerSwarmAdministrationTest {
     }
 
     @ParameterizedTest(name = "{0}")
-@CsvSource(delimiter = '|', textBlock = """
+    @CsvSource(delimiter = '|', textBlock = """
         # edit                  | counts | list      | before | after
         new image               | true   | /services | 'Spec':{'TaskTemplate':{'ContainerSpec':{'Image':'a'}}} | 'Spec':{'TaskTemplate':{'ContainerSpec':{'Image':'b'}}}
         scaled service          | true   | /services | 'Spec':{'Mode':{'Replicated':{'Replicas':0}}} | 'Spec':{'Mode':{'Replicated':{'Replicas':1}}}
@@ -299,18 +299,22 @@ class DockerSwarmAdministrationTest {
         drain by an operator    | true   | /nodes    | 'Description':{'Hostname':'h'},'Spec':{'Availability':'active'} | 'Description':{'Hostname':'h'},'Spec':{'Availability':'drain'}
         another host has joined | true   | /nodes    | 'Description':{'Hostname':'h'} | 'Description':{'Hostname':'i'}
         """, quoteCharacter = '"')
-void countsOnlyDecisionsOfUsersAsChanges(String edit, boolean counts, String list, String before, String after) {
- assertThat(digestWith(list, before) != digestWith(list, after)).as(edit).isEqualTo(counts);
-}
+    void countsOnlyDecisionsOfUsersAsChanges(String edit, boolean counts, String list, String before, String after) {
+        assertThat(digestWith(list, before) != digestWith(list, after)).as(edit).isEqualTo(counts);
+    }
 
-private long digestWith(String list, String fields) {
- List.of("/services", "/secrets", "/configs", "/networks", "/nodes").forEach(path -> docker.respond(path, 200, "[]"));
- docker.respond("/swarm", 200, "{}");
- docker.respond(list, 200, "[{" + fields.replace('\'', '"') + "}]");
- return SwarmContents.of(((ApiReply.Ok<SwarmInventory>) administration.readInventory()).value()).digest();
-}
+    private long digestWith(String list, String fields) {
+        List.of("/services", "/secrets", "/configs", "/networks", "/nodes")
+                .forEach(path -> docker.respond(path, 200, "[]"));
+        docker.respond("/swarm", 200, "{}");
+        docker.respond(list, 200, "[{" + fields.replace('\'', '"') + "}]");
+        return SwarmContents.of(((ApiReply.Ok<SwarmInventory>) administration.readInventory()).value())
+                .digest();
+    }
 
-@Test void failsInventoryIfAnyListFails() { docker.respond("/networks", 200, "[]");
+    @Test
+    void failsInventoryIfAnyListFails() {
+        docker.respond("/networks", 200, "[]");
         docker.respond("/services", 200, "[]");
         docker.respond("/secrets", 500, "{\"message\":\"no leader\"}");
         assertThat(administration.readInventory()).isEqualTo(new ApiReply.Refused<>(500, "no leader"));

@@ -1,28 +1,27 @@
 package dev.holdfast.swarm.loop;
 
-import dev.holdfast.swarm.core.cluster.ApiReply;
-import dev.holdfast.swarm.core.quarantine.Quarantine;
-import java.util.HashSet;
-import dev.holdfast.swarm.core.finding.Finding;
-import dev.holdfast.swarm.core.force.HealBlockers;
-import dev.holdfast.swarm.core.plan.Plan;
-import dev.holdfast.swarm.core.reason.Reason;
-import dev.holdfast.swarm.core.finding.QuarantineFindings;
-import java.io.IOException;
-import dev.holdfast.swarm.core.finding.FindingCode;
-import dev.holdfast.swarm.InMemoryStateDirectory;
-import java.util.List;
-import java.nio.charset.StandardCharsets;
-import org.junit.jupiter.api.Test;
-import java.util.Set;
-import java.util.ArrayList;
-import dev.holdfast.swarm.core.cluster.PortOutcome;
-import java.util.Optional;
-import dev.holdfast.swarm.SwarmFixtures;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.swarm.InMemoryStateDirectory;
+import dev.holdfast.swarm.SwarmFixtures;
+import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.PortOutcome;
+import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.swarm.core.finding.FindingCode;
+import dev.holdfast.swarm.core.finding.QuarantineFindings;
+import dev.holdfast.swarm.core.force.HealBlockers;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.quarantine.Quarantine;
+import dev.holdfast.swarm.core.reason.Reason;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 
 /** Tests how the reconciler stores and enforces a quarantine. The two other managers are at 10.0.0.2 and 10.0.0.3. */
 class QuarantineKeeperTest {
@@ -35,8 +34,8 @@ class QuarantineKeeperTest {
 
     @BeforeEach
     void startWithThreeManagers() {
-fixture.dockerReplies = () -> SwarmFixtures.hasLeader(/* count= */ 3, /* leader= */ 2);
-fixture.runSeconds(10);
+        fixture.dockerReplies = () -> SwarmFixtures.hasLeader(/* count= */ 3, /* leader= */ 2);
+        fixture.runSeconds(10);
         fixture.stubs.put("block", arguments -> {
             blocked.add(((Quarantine.Block) arguments[0]).address());
             return Optional.empty();
@@ -48,11 +47,11 @@ fixture.runSeconds(10);
     }
 
     private ReconcilerFixture loseLeader() {
-fixture.dockerReplies = () -> SwarmFixtures.noLeader(/* count= */ 3);
-return fixture.master(true);
-}
+        fixture.dockerReplies = () -> SwarmFixtures.noLeader(/* count= */ 3);
+        return fixture.master(true);
+    }
 
-/** Runs until the force, after which Docker does not respond, so that nothing else ends the quarantine. */
+    /** Runs until the force, after which Docker does not respond, so that nothing else ends the quarantine. */
     private void force() {
         fixture.onForce = _ -> {
             assertThat(blocked).isEqualTo(LOST);
@@ -91,7 +90,9 @@ return fixture.master(true);
         fixture.restart().runSeconds(300).restart().runSeconds(5);
 
         assertThat(blocked).isEqualTo(LOST);
-        assertThat(QuarantineFindings.of(fixture.reconciler.world())).extracting(Finding::code).containsExactly(FindingCode.QUARANTINE_STUCK);
+        assertThat(QuarantineFindings.of(fixture.reconciler.world()))
+                .extracting(Finding::code)
+                .containsExactly(FindingCode.QUARANTINE_STUCK);
     }
 
     @Test
@@ -117,7 +118,9 @@ return fixture.master(true);
         fixture.stubs.put("findBlockingObstacle", _ -> Optional.of("Operation not supported"));
         fixture.restart().runSeconds(10);
 
-        assertThat(HealBlockers.findForRunningManager(fixture.reconciler.world())).extracting(Plan::reason).containsExactly(Reason.CANNOT_QUARANTINE);
+        assertThat(HealBlockers.findForRunningManager(fixture.reconciler.world()))
+                .extracting(Plan::reason)
+                .containsExactly(Reason.CANNOT_QUARANTINE);
     }
 
     @Test

@@ -1,7 +1,5 @@
 package dev.holdfast.swarm.loop;
 
-import dev.holdfast.swarm.core.cluster.PortOutcome;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.FakeClock;
@@ -16,6 +14,7 @@ import dev.holdfast.swarm.core.cluster.DockerReplies;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.ForceRequest;
 import dev.holdfast.swarm.core.cluster.NodeSetup;
+import dev.holdfast.swarm.core.cluster.PortOutcome;
 import dev.holdfast.swarm.core.config.HealConfig;
 import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.config.SwarmConfig;
@@ -99,9 +98,8 @@ public final class ReconcilerFixture implements HealListener, Threads {
     /** Runs during each probe of the witness. Tests use it to inject delays or events between other queries. */
     public Runnable onWitnessProbe = () -> {};
 
-/** How the other managers' Swarm ports respond to the probes of a quarantine. */
-public PortOutcome swarmPorts = PortOutcome.REFUSED;
-
+    /** How the other managers' Swarm ports respond to the probes of a quarantine. */
+    public PortOutcome swarmPorts = PortOutcome.REFUSED;
 
     public LocalAddresses addresses = () -> Set.of(SwarmFixtures.ip("10.0.0.1"));
     /** Receives the exceptions that the loop catches. By default, they fail the test. */
@@ -161,10 +159,16 @@ public PortOutcome swarmPorts = PortOutcome.REFUSED;
 
     HealEnvironment environment(HealClock clock, Threads threads) {
         ManagerProbe probe = new ManagerProbe() {
-@Override public boolean isPortOpen(Endpoint endpoint) { return endpoint.host().equals("10.0.0.1") || reachableEndpoints.contains(endpoint); }
+            @Override
+            public boolean isPortOpen(Endpoint endpoint) {
+                return endpoint.host().equals("10.0.0.1") || reachableEndpoints.contains(endpoint);
+            }
 
-@Override public PortOutcome probeSwarmPort(Endpoint manager) { return isPortOpen(manager) ? PortOutcome.OPEN : swarmPorts; }
-};
+            @Override
+            public PortOutcome probeSwarmPort(Endpoint manager) {
+                return isPortOpen(manager) ? PortOutcome.OPEN : swarmPorts;
+            }
+        };
         return environment(clock, threads, probe, NoPeers.INSTANCE);
     }
 

@@ -231,10 +231,13 @@ class ReconcilerTest {
     void forcesOnFreshPollEvenOnSlowHost(int writeSeconds, int pollSeconds, int probeSeconds) {
         List<Timestamp> polls = new ArrayList<>();
         onWrite = () -> {
-// The fixture has one thread, whereas an agent keeps polling during a series of writes.
-if (writeSeconds > 0) { fixture.reconciler.query(new Query.PollDocker()); }
-fixture.clock.advance(Duration.ofSeconds(writeSeconds)); };
-fixture.onWitnessProbe = () -> fixture.clock.advance(Duration.ofSeconds(probeSeconds));
+            // The fixture has one thread, whereas an agent keeps polling during a series of writes.
+            if (writeSeconds > 0) {
+                fixture.reconciler.query(new Query.PollDocker());
+            }
+            fixture.clock.advance(Duration.ofSeconds(writeSeconds));
+        };
+        fixture.onWitnessProbe = () -> fixture.clock.advance(Duration.ofSeconds(probeSeconds));
         fixture.dockerReplies = () -> {
             fixture.clock.advance(Duration.ofSeconds(pollSeconds));
             polls.add(fixture.clock.timestamp());

@@ -1,23 +1,22 @@
 package dev.holdfast.swarm.sense;
 
-import dev.holdfast.swarm.core.world.KnownPeers;
-import dev.holdfast.swarm.api.JoinTokens;
-import dev.holdfast.swarm.core.cluster.Secret;
-import java.util.function.Function;
-import java.io.IOException;
-import dev.holdfast.swarm.InMemoryStateDirectory;
-import dev.holdfast.swarm.core.peer.PeerReply;
-import dev.holdfast.swarm.core.quarantine.ManagerReport;
-import java.time.Duration;
-import org.junit.jupiter.api.Test;
-import dev.holdfast.swarm.loop.ReconcilerFixture;
-import java.util.Optional;
-import dev.holdfast.swarm.api.Peers;
-import dev.holdfast.swarm.core.peer.PeerRequest;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.swarm.InMemoryStateDirectory;
+import dev.holdfast.swarm.api.JoinTokens;
+import dev.holdfast.swarm.api.Peers;
+import dev.holdfast.swarm.core.cluster.Secret;
+import dev.holdfast.swarm.core.peer.PeerReply;
+import dev.holdfast.swarm.core.peer.PeerRequest;
+import dev.holdfast.swarm.core.quarantine.ManagerReport;
+import dev.holdfast.swarm.core.world.KnownPeers;
+import dev.holdfast.swarm.loop.ReconcilerFixture;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.function.Function;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 
 class SignedReportsTest {
 
@@ -41,26 +40,36 @@ class SignedReportsTest {
 
     private Optional<ManagerReport> fetch(Function<PeerRequest.Attest, PeerReply> peer) {
         Peers peers = new Peers() {
-            @Override public KnownPeers hosts() { return KnownPeers.DISABLED; }
+            @Override
+            public KnownPeers hosts() {
+                return KnownPeers.DISABLED;
+            }
 
-            @Override public PeerReply ask(String agent, PeerRequest request, Duration timeout) { return peer.apply((PeerRequest.Attest) request); }
+            @Override
+            public PeerReply ask(String agent, PeerRequest request, Duration timeout) {
+                return peer.apply((PeerRequest.Attest) request);
+            }
         };
         return new SignedReports(asking.environment(_ -> false, peers)).fetch("a2");
     }
 
     @Test
     void acceptsReportOfManager() {
-        assertThat(fetch(this::answer).flatMap(ManagerReport::side).map(ManagerReport.Side::leaderId)).contains("m2");
+        assertThat(fetch(this::answer).flatMap(ManagerReport::side).map(ManagerReport.Side::leaderId))
+                .contains("m2");
     }
 
     @Test
     void rejectsForgedAlteredAndReplayedReports() {
         PeerReply.Attested old = (PeerReply.Attested) answer(TOKENS.createAttestRequest(1));
 
-        assertThat(fetch(request -> OF_WORKER.attest(request.nonce(), old.report()))).isEmpty();
+        assertThat(fetch(request -> OF_WORKER.attest(request.nonce(), old.report())))
+                .isEmpty();
         assertThat(fetch(_ -> old)).isEmpty();
         assertThat(fetch(request -> new PeerReply.Attested(
-                new PeerReply.Document(old.report().json().replace("m2", "m3")), ((PeerReply.Attested) answer(request)).proof()))).isEmpty();
+                        new PeerReply.Document(old.report().json().replace("m2", "m3")),
+                        ((PeerReply.Attested) answer(request)).proof())))
+                .isEmpty();
     }
 
     @Test

@@ -1,15 +1,14 @@
 package dev.holdfast.swarm.sense;
 
-import dev.holdfast.swarm.core.quarantine.Quarantine;
-import dev.holdfast.swarm.core.quarantine.ManagerReport;
-import dev.holdfast.swarm.core.quarantine.Baseline;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.GoldenFiles;
 import dev.holdfast.swarm.SampleFactory;
 import dev.holdfast.swarm.api.JoinTokens;
 import dev.holdfast.swarm.core.cluster.Secret;
+import dev.holdfast.swarm.core.quarantine.Baseline;
+import dev.holdfast.swarm.core.quarantine.ManagerReport;
+import dev.holdfast.swarm.core.quarantine.Quarantine;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.PersistentState;
 import dev.holdfast.swarm.loop.Reconciler;
@@ -29,23 +28,25 @@ class StateFileFormatTest {
     }
 
     @Test
-void opensPersistentStateOfEarlierRelease() throws IOException {
- assertThat(GoldenFiles.stateDirectory().load("memory-0.9.0.json", PersistentState.class)).contains(new SampleFactory().create(PersistentState.class));
-}
+    void opensPersistentStateOfEarlierRelease() throws IOException {
+        assertThat(GoldenFiles.stateDirectory().load("memory-0.9.0.json", PersistentState.class))
+                .contains(new SampleFactory().create(PersistentState.class));
+    }
 
-@Test
-void keepsFormatOfQuarantine() throws IOException {
- GoldenFiles.assertFormatUnchanged("quarantine.json", Quarantine.class);
- GoldenFiles.assertFormatUnchanged("baseline.json", Baseline.class);
-}
+    @Test
+    void keepsFormatOfQuarantine() throws IOException {
+        GoldenFiles.assertFormatUnchanged("quarantine.json", Quarantine.class);
+        GoldenFiles.assertFormatUnchanged("baseline.json", Baseline.class);
+    }
 
-/** The report is no file, but agents of different versions exchange it in the same encoding. */
-@Test
-void keepsFormatOfManagerReport() throws IOException {
- GoldenFiles.assertFormatUnchanged("manager-report.json", ManagerReport.class);
-}
+    /** The report is no file, but agents of different versions exchange it in the same encoding. */
+    @Test
+    void keepsFormatOfManagerReport() throws IOException {
+        GoldenFiles.assertFormatUnchanged("manager-report.json", ManagerReport.class);
+    }
 
-@Test void keepsFormatOfJoinTokens() throws IOException {
+    @Test
+    void keepsFormatOfJoinTokens() throws IOException {
         GoldenFiles.assertFormatUnchanged(SavedJoinTokens.FILE, JoinTokens.class);
     }
 

@@ -175,25 +175,33 @@ class SwarmSimulationTest {
         assertThat(SimulationRunner.trace(scenario, AGENTS)).containsOnlyOnce("CALLS START_CONTAINER");
     }
 
-    static Stream<String> quarantines() { return readParagraphs("quarantine"); }
+    static Stream<String> quarantines() {
+        return readParagraphs("quarantine");
+    }
 
-/** Runs the scenarios of {@code quarantine.txt}, in which not even an exemption may excuse a discarded change. */
-@ParameterizedTest(name = "{index}")
-@MethodSource("quarantines")
-void endsQuarantineWithoutDiscardingChanges(String text) {
- String[] parts = text.split("\\s+", 2);
- for (int seed = 1; seed <= (SOAK_RUN ? RACE_SEEDS : 1); seed++) {
-  Scenario scenario = ScenarioFormat.parse(parts[1]).withSeed(seed);
-  try (Simulation simulation = new Simulation(scenario, AGENTS, SimulationRunner.PATIENCE_SECONDS, /* tracing= */ true)) {
-   assertThat(simulation.run()).as(simulation::traceText).isEmpty();
-   assertThat(simulation.violationKinds()).as(simulation::traceText).doesNotContain(Violation.Kind.CHANGE_DROPPED, Violation.Kind.STARTED_WITHOUT_DATA);
-   String automaticEnd = simulation.operationChecker.actionCounts.containsKey(Action.LEAVE) ? "YIELDED" : "RELEASED";
-   assertThat(simulation.exemptions().contains(Exemption.OPERATOR_CHOOSES) ? "CHOSEN" : automaticEnd).as(simulation::traceText).isEqualTo(parts[0]);
-  }
- }
-}
+    /** Runs the scenarios of {@code quarantine.txt}, in which not even an exemption may excuse a discarded change. */
+    @ParameterizedTest(name = "{index}")
+    @MethodSource("quarantines")
+    void endsQuarantineWithoutDiscardingChanges(String text) {
+        String[] parts = text.split("\\s+", 2);
+        for (int seed = 1; seed <= (SOAK_RUN ? RACE_SEEDS : 1); seed++) {
+            Scenario scenario = ScenarioFormat.parse(parts[1]).withSeed(seed);
+            try (Simulation simulation =
+                    new Simulation(scenario, AGENTS, SimulationRunner.PATIENCE_SECONDS, /* tracing= */ true)) {
+                assertThat(simulation.run()).as(simulation::traceText).isEmpty();
+                assertThat(simulation.violationKinds())
+                        .as(simulation::traceText)
+                        .doesNotContain(Violation.Kind.CHANGE_DROPPED, Violation.Kind.STARTED_WITHOUT_DATA);
+                String automaticEnd =
+                        simulation.operationChecker.actionCounts.containsKey(Action.LEAVE) ? "YIELDED" : "RELEASED";
+                assertThat(simulation.exemptions().contains(Exemption.OPERATOR_CHOOSES) ? "CHOSEN" : automaticEnd)
+                        .as(simulation::traceText)
+                        .isEqualTo(parts[0]);
+            }
+        }
+    }
 
-static Stream<Scenario> regressions() {
+    static Stream<Scenario> regressions() {
         return readParagraphs("regressions").map(ScenarioFormat::parse);
     }
 

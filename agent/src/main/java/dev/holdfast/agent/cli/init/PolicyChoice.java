@@ -11,12 +11,6 @@ import java.util.Optional;
  * a later {@code holdfast set policy}.
  */
 public record PolicyChoice(RecoveryPolicy policy) {
-    /** The explanation that precedes the prompt for the policy. */
-    public static final String TRADE_OFF = """
-            With the guarded policy, Holdfast recovers a lost Swarm quorum automatically, but a network partition can look like a power failure and cause split-brain.
-            The manual policy avoids that risk, but the Swarm then stays without a leader until the managers return or you run sudo holdfast heal now.
-            """;
-
     private static final String KEY = "swarm.heal.initial-policy";
 
     private static final String NO_WITNESS = """
@@ -38,13 +32,14 @@ public record PolicyChoice(RecoveryPolicy policy) {
     }
 
     /**
-     * Returns the lines that tell the user the policy, the witness, and what they mean in a network partition.
+     * Returns the lines that tell the user the policy and the witness.
      *
      * @param gateway this host's default gateway, which is the witness of a new configuration
      */
     public String describe(Optional<InetAddress> gateway) {
         if (policy.forcesAutomatically()) {
-            String witness = gateway.map(PolicyChoice::describeWitness).orElse(NO_WITNESS);
+            String witness = gateway.map(address -> "Witness: " + address.getHostAddress() + " (the default gateway)\n")
+                    .orElse(NO_WITNESS);
             return "Policy: guarded (recovers a lost Swarm quorum automatically)\n" + witness;
         }
         String effect = policy.repairsAutomatically()
@@ -53,15 +48,6 @@ public record PolicyChoice(RecoveryPolicy policy) {
         return """
                 Policy: %s (%s)
                 Witness: not needed under this policy
-                Holdfast forces a new cluster only when you run sudo holdfast heal now, so a network partition alone cannot cause split-brain.
                 """.formatted(policy.label(), effect);
-    }
-
-    private static String describeWitness(InetAddress gateway) {
-        return """
-                Witness: %s (the default gateway)
-                In a network partition, a manager that reaches the witness but no other manager forces a new cluster, which can cause split-brain.
-                To rule that out, run: sudo holdfast set policy manual
-                """.formatted(gateway.getHostAddress());
     }
 }

@@ -13,12 +13,10 @@ class PolicyChoiceTest {
     private static final Optional<InetAddress> GATEWAY = Optional.of(InetAddress.ofLiteral("192.168.1.1"));
 
     @Test
-    void warnsOfSplitBrainUnderGuardedPolicy() {
+    void namesGatewayAsWitnessUnderGuardedPolicy() {
         assertThat(new PolicyChoice(RecoveryPolicy.GUARDED).describe(GATEWAY)).isEqualTo("""
                 Policy: guarded (recovers a lost Swarm quorum automatically)
                 Witness: 192.168.1.1 (the default gateway)
-                In a network partition, a manager that reaches the witness but no other manager forces a new cluster, which can cause split-brain.
-                To rule that out, run: sudo holdfast set policy manual
                 """);
     }
 
@@ -37,7 +35,6 @@ class PolicyChoiceTest {
     void describesPoliciesWithoutAutomaticRecovery() {
         String rest = """
                 Witness: not needed under this policy
-                Holdfast forces a new cluster only when you run sudo holdfast heal now, so a network partition alone cannot cause split-brain.
                 """;
 
         assertThat(new PolicyChoice(RecoveryPolicy.MANUAL).describe(GATEWAY))

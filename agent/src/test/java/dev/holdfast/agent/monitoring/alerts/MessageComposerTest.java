@@ -55,7 +55,7 @@ class MessageComposerTest {
                         lost + policyIsManual("c") + "\nc cannot recover the Swarm automatically. Reason: why."
                                 + powerOn
                                 + healNowOn("c")
-                                + "\nAction: Bring the missing managers back if you can. Forcing a new cluster restarts Docker, and risks split-brain if the other managers are still running. If they are really down, and you accept that a service may start without its data, force one:\nAction: sudo holdfast heal now   # on c"),
+                                + "\nAction: Bring the missing managers back if you can. Forcing a new cluster restarts Docker and its containers. If the other managers are really down, and you accept that a service may start without its data, force one:\nAction: sudo holdfast heal now   # on c"),
                 Arguments.of(
                         "guarded",
                         "wait",
@@ -63,19 +63,19 @@ class MessageComposerTest {
                         lost
                                 + " Holdfast will wait up to 20 s more for the other managers, and then force a new cluster."
                                 + powerOn
-                                + "\nAction: Forcing a new cluster restarts Docker, and risks split-brain if the other managers are still running. If they are really down and clients are getting errors, force one now:\nAction: sudo holdfast heal now   # on c"),
+                                + "\nAction: Forcing a new cluster restarts Docker and its containers. If the other managers are really down and clients are getting errors, force one now:\nAction: sudo holdfast heal now   # on c"),
                 Arguments.of(
                         "observe",
                         "wait",
                         "recovery-delay",
                         lost + " Holdfast will not recover it, because the policy is observe." + powerOn
-                                + "\nAction: Forcing a new cluster restarts Docker, and risks split-brain if the other managers are still running. If they are really down, enable automatic recovery with sudo holdfast set policy guarded, or force one just this once:\nAction: sudo holdfast heal now   # on c"),
+                                + "\nAction: Forcing a new cluster restarts Docker and its containers. If the other managers are really down, enable automatic recovery with sudo holdfast set policy guarded, or force one just this once:\nAction: sudo holdfast heal now   # on c"),
                 Arguments.of(
                         "guarded",
                         "refuse",
                         "data-at-risk",
                         lost + "\nc cannot recover the Swarm automatically. Reason: why." + powerOn
-                                + "\nAction: Bring the missing managers back if you can. Forcing a new cluster restarts Docker, and risks split-brain if the other managers are still running. If they are really down, and you accept that a service may start without its data, force one:\nAction: sudo holdfast heal now   # on c"));
+                                + "\nAction: Bring the missing managers back if you can. Forcing a new cluster restarts Docker and its containers. If the other managers are really down, and you accept that a service may start without its data, force one:\nAction: sudo holdfast heal now   # on c"));
     }
 
     @ParameterizedTest
@@ -140,7 +140,7 @@ class MessageComposerTest {
     }
 
     private static String healNowOn(String host) {
-        return "\nAction: Forcing a new cluster restarts Docker, and risks split-brain if the other managers are still running. If they are really down, and not just isolated by a network partition,"
+        return "\nAction: Forcing a new cluster restarts Docker and its containers. If the other managers are really down, and not just isolated by a network partition,"
                 + " force one:\nAction: sudo holdfast heal now   # on " + host;
     }
 

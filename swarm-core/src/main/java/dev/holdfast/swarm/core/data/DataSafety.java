@@ -159,7 +159,7 @@ public final class DataSafety {
      */
     public static Optional<Plan> checkForce(World world) {
         String advice =
-                "start the other managers, or accept the risk of data loss and split-brain, and force a new cluster with sudo holdfast heal now";
+                "start the other managers, or accept the risk of data loss, and force a new cluster with sudo holdfast heal now";
         Optional<SurvivingNodes> survivors = SurvivingNodes.of(world);
         if (survivors.isEmpty()) {
             return Optional.of(new Plan.Refuse(Reason.DATA_UNKNOWN, advice));

@@ -15,9 +15,8 @@ public final class Advice {
     /** Ends a sentence with the command, which gets a line of its own so that it can be pasted. */
     private static final String HEAL_NOW = ":\nsudo holdfast heal now";
 
-    /** The risks of {@link #HEAL_NOW}. */
-    private static final String FORCE_RISK =
-            "Forcing a new cluster restarts Docker, and risks split-brain if the other managers are still running. ";
+    /** The cost of {@link #HEAL_NOW}. */
+    private static final String FORCE_COST = "Forcing a new cluster restarts Docker and its containers. ";
 
     private Advice() {}
 
@@ -35,32 +34,35 @@ public final class Advice {
                             RETURN_GRACE,
                             MANAGER_RECENTLY_LOST,
                             COOLDOWN ->
-                        FORCE_RISK + "If they are really down and clients are getting errors, force one now" + HEAL_NOW;
+                        FORCE_COST
+                                + "If the other managers are really down and clients are getting errors, force one now"
+                                + HEAL_NOW;
                     case POLICY_OBSERVE ->
-                        FORCE_RISK
-                                + "If they are really down, enable automatic recovery with sudo holdfast set policy guarded, or force one just this once"
+                        FORCE_COST
+                                + "If the other managers are really down, enable automatic recovery with sudo holdfast set policy guarded, or force one just this once"
                                 + HEAL_NOW;
                     case POLICY_MANUAL ->
-                        FORCE_RISK + "If they are really down, and not just isolated by a network partition, force one"
+                        FORCE_COST
+                                + "If the other managers are really down, and not just isolated by a network partition, force one"
                                 + HEAL_NOW;
                     case DATA_AT_RISK, DATA_UNKNOWN ->
                         "Bring the missing managers back if you can. "
-                                + FORCE_RISK
-                                + "If they are really down, and you accept that a service may start without its data, force one"
+                                + FORCE_COST
+                                + "If the other managers are really down, and you accept that a service may start without its data, force one"
                                 + HEAL_NOW;
                     case QUORUM_STILL_POSSIBLE, OTHERS_MAY_HAVE_QUORUM ->
                         "If no leader is elected, run sudo systemctl stop docker.socket docker on the managers that are stuck, so that Holdfast counts them as down.";
                     case AGENT_NOT_REPORTING ->
                         "Start Holdfast on the other manager, join it to the cluster, and open the agents' TCP port (9652 by default). "
-                                + FORCE_RISK
+                                + FORCE_COST
                                 + "If that host has no agent and you accept the risk, force one" + HEAL_NOW;
                     case MANAGER_MAY_BE_BLOCKED ->
                         "Check the routes between the managers, and open TCP port 2377 on all of them. "
-                                + FORCE_RISK
+                                + FORCE_COST
                                 + "If Docker is really down on them, force one" + HEAL_NOW;
                     case FENCE_CHECK_FAILED ->
                         "If the other managers are running, repair the network or start Docker on them. "
-                                + FORCE_RISK
+                                + FORCE_COST
                                 + "If you have verified that they are down, force one" + HEAL_NOW;
                     case WITNESS_UNREACHABLE ->
                         "Check the network connection to the witness. If the witness itself is gone or does not answer pings, choose another device with sudo holdfast set witnesses ADDRESS";

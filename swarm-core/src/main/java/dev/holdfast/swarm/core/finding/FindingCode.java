@@ -381,7 +381,7 @@ public enum FindingCode implements LabeledEnum {
             """
             title: Quorum recovery failed on {subject}
             detail: The Swarm still has no leader, because the attempt to force a new cluster failed: {error}.
-            step: Fix the cause of Docker's error. Forcing a new cluster restarts Docker, and risks split-brain if the other managers are still running. If they are still down, retry with sudo holdfast heal now on {subject}.
+            step: Fix the cause of Docker's error. Forcing a new cluster restarts Docker and its containers. If the other managers are still down, retry with sudo holdfast heal now on {subject}.
             """),
 
     /** A host has forced a new cluster, but cannot complete the recovery, usually because it cannot restart Docker. */

@@ -15,6 +15,7 @@ import dev.holdfast.swarm.core.recovery.StoppedTasks;
 import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.World;
 import java.net.InetAddress;
+import java.util.List;
 import java.util.Optional;
 
 /**

@@ -1,9 +1,8 @@
 package dev.holdfast.swarm.core.force;
 
-import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
-
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.Quorum;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.World;
@@ -37,9 +36,12 @@ final class NoManagerHidden implements OverridableCondition {
                     manager -> hidden.contains(manager)
                             || ManagerProbes.livenessOf(manager, world) != ManagerProbes.Liveness.SILENT);
             Quorum includingThisNode = possiblyAlive.withExtraMember(/* voting= */ true);
-            // A manager that has forced a new cluster hides its port with its quarantine. Only its agent could deny that.
-boolean mayHaveForced = hidden.stream().anyMatch(manager -> world.peerReports(SwarmSnapshot.MAX_AGE).stream().noneMatch(report -> report.isFromNode(manager.id())));
-if (mayHaveForced || (!hidden.isEmpty() && includingThisNode.hasMajority())) {
+            // A manager that has forced a new cluster hides its port with its quarantine. Only its agent could deny
+            // that.
+            boolean mayHaveForced = hidden.stream()
+                    .anyMatch(manager -> world.peerReports(SwarmSnapshot.MAX_AGE).stream()
+                            .noneMatch(report -> report.isFromNode(manager.id())));
+            if (mayHaveForced || (!hidden.isEmpty() && includingThisNode.hasMajority())) {
                 return Optional.of(new Plan.Refuse(Reason.MANAGER_MAY_BE_BLOCKED, Manager.displayNames(hidden)));
             }
         }

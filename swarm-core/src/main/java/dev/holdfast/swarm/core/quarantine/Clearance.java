@@ -109,8 +109,12 @@ record Clearance(Fork fork, Evidence evidence, Map<Endpoint, PortWatch> ports) {
             return Optional.empty();
         }
         // A manager leaves only after it has checked that it can connect to the side that it is going to join.
-if (report.isYielding() && !report.isEvictableBy(evidence.own()) && evidence.own().isFromAnyOf(report.decision().orElseThrow().winners())) { return Optional.of(Status.YIELDING); }
-if (fork.isRival(report, evidence.own())) {
+        if (report.isYielding()
+                && !report.isEvictableBy(evidence.own())
+                && evidence.own().isFromAnyOf(report.decision().orElseThrow().winners())) {
+            return Optional.of(Status.YIELDING);
+        }
+        if (fork.isRival(report, evidence.own())) {
             return Optional.of(Status.AHEAD);
         }
         if (manager.status() == Status.SURVIVOR || manager.status() == Status.BEHIND) {

@@ -1,5 +1,7 @@
 package dev.holdfast.swarm.core.quarantine;
 
+import dev.holdfast.swarm.core.cluster.Manager;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -62,6 +64,12 @@ public record Decision(
 
     public boolean isByOperator() {
         return sequence > 0;
+    }
+
+    /** Returns whether a leaver's Docker has replied with the winners' view of the Swarm instead of its own. */
+    public boolean isForwarded(SwarmSnapshot snapshot) {
+        return snapshot.nodeId().filter(leavers::contains).isPresent()
+                && snapshot.managers().stream().map(Manager::id).anyMatch(winners::contains);
     }
 
     /** Returns whether this decision replaces the other. If two operators decide at once, the node ID breaks the tie. */

@@ -67,7 +67,8 @@ public record Fork(
     }
 
     boolean hasManagerAhead() {
-        return managers.stream().anyMatch(manager -> manager.status() == Status.AHEAD || manager.status() == Status.YIELDING);
+        return managers.stream()
+                .anyMatch(manager -> manager.status() == Status.AHEAD || manager.status() == Status.YIELDING);
     }
 
     /** Returns whether the reporting node's Raft group contains a manager that this fork has left behind. */

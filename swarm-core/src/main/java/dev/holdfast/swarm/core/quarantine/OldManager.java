@@ -24,8 +24,8 @@ public record OldManager(String id, String host, Endpoint endpoint, Set<String> 
         /** It has reported another leader, or a log that is newer than the forced one was. */
         AHEAD,
         /** It has forced a new cluster too, so it sends no Raft messages here, and it is about to join this side. */
-YIELDING,
-/** It has reported a log that is no newer than the forced one was. */
+        YIELDING,
+        /** It has reported a log that is no newer than the forced one was. */
         BEHIND,
         /** It was reachable at the time of the forced recovery. */
         SURVIVOR,
@@ -63,9 +63,11 @@ YIELDING,
         return switch (status) {
             case LOST, RESTARTED, AHEAD, BEHIND, SURVIVOR -> false;
             case STOPPED, REMOVED -> !contested;
-            case YIELDING, ADMITTED, LEFT, MERGED -> true; }; }
+            case YIELDING, ADMITTED, LEFT, MERGED -> true;
+        };
+    }
 
-/** Returns whether the manager may still have a Raft state of its own. */
+    /** Returns whether the manager may still have a Raft state of its own. */
     boolean isOutstanding() {
         return status != Status.MERGED && status != Status.LEFT;
     }

@@ -214,7 +214,8 @@ public final class QuarantineMachine {
             return Situation.of(Kind.MERGING, hostsOf(quarantine.blockedManagers().stream()));
         }
         List<Comparison> open = comparisons.stream()
-                .filter(comparison -> quarantine.phase() == Quarantine.Phase.ACTIVE || !comparison.rival().isEvictableBy(own))
+                .filter(comparison -> quarantine.phase() == Quarantine.Phase.ACTIVE
+                        || !comparison.rival().isEvictableBy(own))
                 .toList();
         Optional<Situation> compared = open.stream()
                 .filter(comparison -> comparison.verdict() != Verdict.UNKNOWN)
@@ -231,8 +232,10 @@ public final class QuarantineMachine {
             return previous;
         }
         if (!open.isEmpty()) {
- boolean isJoining = open.stream().allMatch(comparison -> comparison.rival().isYielding());
- return Situation.of(isJoining ? Kind.MERGING : Kind.COMPARING, rivalHosts(open)); }
+            boolean isJoining =
+                    open.stream().allMatch(comparison -> comparison.rival().isYielding());
+            return Situation.of(isJoining ? Kind.MERGING : Kind.COMPARING, rivalHosts(open));
+        }
         return describeBlock(quarantine);
     }
 

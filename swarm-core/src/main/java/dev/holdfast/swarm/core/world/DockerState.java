@@ -6,6 +6,7 @@ import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.time.Timed;
 import dev.holdfast.swarm.core.time.Timestamp;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -28,7 +29,30 @@ public record DockerState(Optional<Timed<PollResult>> lastPoll, Timestamp leader
      * @param liveRestore whether Docker last reported the {@code live-restore} option, which prevents a Swarm node
      *     from starting
      */
-    public record PollResult(SwarmSnapshot snapshot, Optional<String> dataFolder, boolean liveRestore) {}
+    public record PollResult(SwarmSnapshot snapshot, Optional<String> dataFolder, boolean liveRestore) {
+
+        /** Returns the poll as it would be if the given managers had lost their leader. */
+        PollResult withoutLeader(List<Manager> managers) {
+            if (snapshot.state() != SwarmState.HAS_LEADER) {
+                return this;
+            }
+            return new PollResult(
+                    new SwarmSnapshot(
+                            SwarmState.NO_LEADER,
+                            /* detail= */ "",
+                            /* connectionFault= */ Optional.empty(),
+                            snapshot.nodeId(),
+                            snapshot.nodeAddress(),
+                            managers,
+                            /* nodes= */ List.of(),
+                            /* cluster= */ Optional.empty(),
+                            snapshot.observedNanos(),
+                            /* dockerFault= */ Optional.empty(),
+                            SwarmSnapshot.LocalState.OTHER),
+                    dataFolder,
+                    liveRestore);
+        }
+    }
 
     /** Returns the latest snapshot, or empty before the first poll. */
     public Optional<SwarmSnapshot> snapshot() {

@@ -64,7 +64,12 @@ public record DryRun(World realWorld, HypotheticalLoss loss, World world) {
 
     private Optional<?> predictResult(Query<?> query) {
         return switch (query) {
-            case Query.PollDocker _ -> realWorld.docker().lastPoll().map(poll -> withoutLeader(poll.value()));
+            case Query.PollDocker _ ->
+                realWorld
+                        .docker()
+                        .lastPoll()
+                        .map(poll -> poll.value()
+                                .withoutLeader(poll.value().snapshot().managers()));
             case Query.ProbeManager(Endpoint endpoint) -> Optional.of(predictProbe(endpoint));
             case Query.ProbeWitness witness -> realWorld.result(witness).map(this::predictWitness);
             case Query.CheckFence check -> Optional.of(predictFenceCheck(check));
@@ -116,28 +121,6 @@ public record DryRun(World realWorld, HypotheticalLoss loss, World world) {
         boolean lost =
                 loss.witnesses().contains(name) || (actual.outcome() == Witness.Outcome.ANSWERED && isOwnNodeCutOff());
         return lost ? new Witness.ProbeResult(actual.witness(), Witness.Outcome.SILENT, name) : actual;
-    }
-
-    private static DockerState.PollResult withoutLeader(DockerState.PollResult actual) {
-        SwarmSnapshot snapshot = actual.snapshot();
-        if (snapshot.state() != SwarmState.HAS_LEADER) {
-            return actual;
-        }
-        return new DockerState.PollResult(
-                new SwarmSnapshot(
-                        SwarmState.NO_LEADER,
-                        /* detail= */ "",
-                        /* connectionFault= */ Optional.empty(),
-                        snapshot.nodeId(),
-                        snapshot.nodeAddress(),
-                        snapshot.managers(),
-                        /* nodes= */ List.of(),
-                        /* cluster= */ Optional.empty(),
-                        snapshot.observedNanos(),
-                        /* dockerFault= */ Optional.empty(),
-                        SwarmSnapshot.LocalState.OTHER),
-                actual.dataFolder(),
-                actual.liveRestore());
     }
 
     /** Predicts a peer's report. Managers that share a leader are assumed to have this node's state version. */

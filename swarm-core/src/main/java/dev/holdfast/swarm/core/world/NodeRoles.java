@@ -110,11 +110,12 @@ public record NodeRoles(Optional<OwnNode> ownNode, Map<String, ListedRole> byNod
     }
 
     /** Returns whether another agent has announced a demotion. This agent may have missed the request that caused it. */
-private static boolean isPeerDemoting(World world) {
- return world.peerReports(KnownPeers.PRESENCE_TIMEOUT).stream().anyMatch(report -> report.healing().intent().equals(Optional.of(Action.DEMOTE)));
-}
+    private static boolean isPeerDemoting(World world) {
+        return world.peerReports(KnownPeers.PRESENCE_TIMEOUT).stream()
+                .anyMatch(report -> report.healing().intent().equals(Optional.of(Action.DEMOTE)));
+    }
 
-private static boolean wasDemotedForRejoin(SwarmNode node, World world) {
+    private static boolean wasDemotedForRejoin(SwarmNode node, World world) {
         return world.history().executed(Action.DEMOTE).stream()
                 .anyMatch(entry -> entry.act().reason() == Reason.REJOINING
                         && entry.act().subject().equals(node.id())

@@ -83,7 +83,23 @@ public record World(
         if (docker.isOutdatedPoll(observation)) {
             return this;
         }
-        return withObservedState(observation).withDerivedState(observation);
+        Observation own = withoutForwardedView(observation).orElse(observation);
+        return withObservedState(own).withDerivedState(own);
+    }
+
+    /**
+     * Corrects a poll that shows the side which this node has yet to join. Docker forwards requests to the address of
+     * its leader, so once that host has yielded, the replies describe the other side, where this node is demoted.
+     */
+    private Optional<Observation> withoutForwardedView(Observation observation) {
+        return observation
+                .asResultOf(new Query.PollDocker())
+                .filter(poll -> quarantine()
+                        .decision()
+                        .filter(decision -> decision.isForwarded(poll.value().snapshot()))
+                        .isPresent())
+                .map(poll -> new Observation.QueryCompleted<>(
+                        poll.query(), poll.value().withoutLeader(managers()), poll.requestedAt(), poll.receivedAt()));
     }
 
     /** Updates the components that depend only on the observation. */

@@ -1,29 +1,28 @@
 package dev.holdfast.swarm.core.quarantine;
 
-import java.util.stream.Stream;
-import java.util.HashSet;
-import dev.holdfast.swarm.core.cluster.SwarmContents;
-import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.cluster.Endpoint;
-import java.util.Map;
-import dev.holdfast.swarm.core.time.Timed;
-import java.time.Instant;
-import dev.holdfast.swarm.core.cluster.Reachability;
-import java.util.HashMap;
-import dev.holdfast.swarm.core.cluster.Manager;
-import java.util.List;
-import dev.holdfast.swarm.core.cluster.SwarmInventory;
-import java.time.Duration;
-import java.util.Set;
-import java.util.ArrayList;
-import dev.holdfast.swarm.core.cluster.PortOutcome;
-import java.util.Optional;
-import java.util.stream.Collectors;
 import dev.holdfast.swarm.core.cluster.LogPosition;
-
+import dev.holdfast.swarm.core.cluster.Manager;
+import dev.holdfast.swarm.core.cluster.PortOutcome;
+import dev.holdfast.swarm.core.cluster.Reachability;
+import dev.holdfast.swarm.core.cluster.SwarmContents;
+import dev.holdfast.swarm.core.cluster.SwarmInventory;
 import dev.holdfast.swarm.core.quarantine.Evidence.Activity;
-import java.util.SplittableRandom;
 import dev.holdfast.swarm.core.quarantine.OldManager.Status;
+import dev.holdfast.swarm.core.time.Timed;
+import dev.holdfast.swarm.core.time.Timestamp;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Runs the {@link QuarantineMachine} on one host. Managers are named by one digit, and a string of digits is a set of
@@ -61,11 +60,26 @@ final class QuarantineFixture {
         }
 
         ManagerReport build() {
-            List<Manager> managers = digits(members).map(member -> new Manager(member, Optional.of("host" + member), Optional.of(endpoint(member)),
-                    Optional.of(reachable.contains(member) ? Reachability.REACHABLE : Reachability.UNREACHABLE), leader.equals(Optional.of(member)))).toList();
-            return new ManagerReport("host" + id, Optional.of(id).filter(_ -> !discarded), Set.of(endpoint(id).host()), discarded, epoch, logEnd, managers,
-                    leader.map(leaderId -> new ManagerReport.Side(leaderId, contents.map(QuarantineFixture::contents), stateful)),
-                    stored.forks(), stored.decision());
+            List<Manager> managers = digits(members)
+                    .map(member -> new Manager(
+                            member,
+                            Optional.of("host" + member),
+                            Optional.of(endpoint(member)),
+                            Optional.of(reachable.contains(member) ? Reachability.REACHABLE : Reachability.UNREACHABLE),
+                            leader.equals(Optional.of(member))))
+                    .toList();
+            return new ManagerReport(
+                    "host" + id,
+                    Optional.of(id).filter(_ -> !discarded),
+                    Set.of(endpoint(id).host()),
+                    discarded,
+                    epoch,
+                    logEnd,
+                    managers,
+                    leader.map(leaderId ->
+                            new ManagerReport.Side(leaderId, contents.map(QuarantineFixture::contents), stateful)),
+                    stored.forks(),
+                    stored.decision());
         }
     }
 
@@ -87,19 +101,38 @@ final class QuarantineFixture {
     static QuarantineFixture forced(String lost, String survivors) {
         Report own = new Report("1", "1").ledBy("1", "1");
         own.epoch = 1;
-        return new QuarantineFixture(own, Quarantine.NONE.withFork(fork("1", lost, survivors, LOG_END, BASELINE), 2377));
+        return new QuarantineFixture(
+                own, Quarantine.NONE.withFork(fork("1", lost, survivors, LOG_END, BASELINE), 2377));
     }
 
     static Fork fork(String forcer, String lost, String survivors, LogPosition logEnd, String baseline) {
-        List<OldManager> managers = digits(lost + survivors).map(id -> new OldManager(id, "host" + id, endpoint(id), Set.of(endpoint(id).host()),
-                lost.contains(id) ? Status.LOST : Status.SURVIVOR)).toList();
-        return Fork.begin(Long.parseLong(forcer), forcer, 1, Optional.of(logEnd), Optional.of(contents(baseline)), (managers.size() + 1) / 2 + 1, managers);
+        List<OldManager> managers = digits(lost + survivors)
+                .map(id -> new OldManager(
+                        id,
+                        "host" + id,
+                        endpoint(id),
+                        Set.of(endpoint(id).host()),
+                        lost.contains(id) ? Status.LOST : Status.SURVIVOR))
+                .toList();
+        return Fork.begin(
+                Long.parseLong(forcer),
+                forcer,
+                1,
+                Optional.of(logEnd),
+                Optional.of(contents(baseline)),
+                (managers.size() + 1) / 2 + 1,
+                managers);
     }
 
     /** Parses objects such as {@code web=1 db=2}, in which the number stands for the spec. */
     static SwarmContents contents(String objects) {
-        return SwarmContents.of(new SwarmInventory(Stream.of(objects.split(" ", -1)).map(object -> new SwarmInventory.Item("service", "", object.substring(0, object.indexOf('=')),
-                Long.toHexString(new SplittableRandom(object.hashCode()).nextLong()))).toList()));
+        return SwarmContents.of(new SwarmInventory(Stream.of(objects.split(" ", -1))
+                .map(object -> new SwarmInventory.Item(
+                        "service",
+                        "",
+                        object.substring(0, object.indexOf('=')),
+                        Long.toHexString(new SplittableRandom(object.hashCode()).nextLong())))
+                .toList()));
     }
 
     private static Stream<String> digits(String ids) {
@@ -121,11 +154,24 @@ final class QuarantineFixture {
         for (int i = 0; i < seconds; i++) {
             now = now.plus(Duration.ofSeconds(1));
             Map<Endpoint, Timed<PortOutcome>> probes = new HashMap<>();
-            quarantine().blockedManagers().forEach(manager -> probes.put(manager.endpoint(), Timed.at(now, ports.getOrDefault(manager.id(), PortOutcome.SILENT))));
+            quarantine()
+                    .blockedManagers()
+                    .forEach(manager -> probes.put(
+                            manager.endpoint(), Timed.at(now, ports.getOrDefault(manager.id(), PortOutcome.SILENT))));
             own.stored = quarantine();
-            Set<String> listed = digits("12345").filter(id -> !removedNodes.contains(id)).collect(Collectors.toSet());
-            state = QuarantineMachine.next(state, new Evidence(now, own.build(), activity, 2377, own.leader.map(_ -> listed),
-                    others.stream().map(Report::build).toList(), probes, yieldObstacle));
+            Set<String> listed =
+                    digits("12345").filter(id -> !removedNodes.contains(id)).collect(Collectors.toSet());
+            state = QuarantineMachine.next(
+                    state,
+                    new Evidence(
+                            now,
+                            own.build(),
+                            activity,
+                            2377,
+                            own.leader.map(_ -> listed),
+                            others.stream().map(Report::build).toList(),
+                            probes,
+                            yieldObstacle));
         }
         own.stored = quarantine();
         return this;
@@ -137,7 +183,10 @@ final class QuarantineFixture {
 
     /** Returns the blocked managers. */
     String blocked() {
-        return quarantine().blockedManagers().stream().map(OldManager::id).sorted().collect(Collectors.joining());
+        return quarantine().blockedManagers().stream()
+                .map(OldManager::id)
+                .sorted()
+                .collect(Collectors.joining());
     }
 
     /** Returns {@code yields}, {@code releases}, or the situation in which the block continues. */
@@ -145,6 +194,8 @@ final class QuarantineFixture {
         if (quarantine().isYielding()) {
             return "yields";
         }
-        return state.situation().kind() == Situation.Kind.NONE ? "releases" : state.situation().kind().label();
+        return state.situation().kind() == Situation.Kind.NONE
+                ? "releases"
+                : state.situation().kind().label();
     }
 }

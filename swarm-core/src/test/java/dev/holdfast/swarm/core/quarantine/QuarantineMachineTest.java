@@ -1,27 +1,26 @@
 package dev.holdfast.swarm.core.quarantine;
 
-import org.junit.jupiter.params.provider.CsvSource;
-import dev.holdfast.swarm.core.cluster.SwarmContents;
-import java.util.Map;
-import java.util.List;
-import org.junit.jupiter.api.Test;
-import java.util.Set;
-import dev.holdfast.swarm.core.cluster.PortOutcome;
-import java.util.Optional;
-import org.junit.jupiter.params.ParameterizedTest;
-import java.util.stream.Collectors;
-import org.junit.jupiter.params.provider.ValueSource;
-import dev.holdfast.swarm.core.cluster.LogPosition;
-
 import static dev.holdfast.swarm.core.quarantine.QuarantineFixture.BASELINE;
 import static dev.holdfast.swarm.core.quarantine.QuarantineFixture.LOG_END;
 import static dev.holdfast.swarm.core.quarantine.QuarantineFixture.forced;
 import static dev.holdfast.swarm.core.quarantine.QuarantineFixture.fork;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.swarm.core.cluster.LogPosition;
+import dev.holdfast.swarm.core.cluster.PortOutcome;
+import dev.holdfast.swarm.core.cluster.SwarmContents;
 import dev.holdfast.swarm.core.quarantine.Evidence.Activity;
 import dev.holdfast.swarm.core.quarantine.QuarantineFixture.Report;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class QuarantineMachineTest {
 
@@ -81,7 +80,9 @@ class QuarantineMachineTest {
         host.report("2", "123").logEnd = Optional.of(new LogPosition(5, 101));
         Report third = host.report("3", "123");
         third.discarded = true;
-        assertThat(host.run(1).outcome()).as("a manager that has left may have had the entries").isEqualTo("newer-log");
+        assertThat(host.run(1).outcome())
+                .as("a manager that has left may have had the entries")
+                .isEqualTo("newer-log");
 
         QuarantineFixture other = forced("23", "");
         other.report("2", "123").logEnd = Optional.of(new LogPosition(5, 101));
@@ -130,7 +131,10 @@ class QuarantineMachineTest {
     @ParameterizedTest
     @CsvSource({"0, 1, yields", "1, 0, releases", "1, 1, yields", "1, 2, diverged"})
     void comparesSwarmsThatAreTooLargeToList(int forcedSide, int oldSide, String outcome) {
-        String many = IntStream.rangeClosed(0, SwarmContents.MAX_OBJECTS).mapToObj(i -> "s" + i + "=0").collect(Collectors.joining(" ")) + " web=";
+        String many = IntStream.rangeClosed(0, SwarmContents.MAX_OBJECTS)
+                        .mapToObj(i -> "s" + i + "=0")
+                        .collect(Collectors.joining(" "))
+                + " web=";
         host.state = QuarantineState.of(Quarantine.NONE.withFork(fork("1", "23", "", LOG_END, many + 0), 2377));
         host.own.contents = Optional.of(many + forcedSide);
         reportOldLeader().contents = Optional.of(many + oldSide);
@@ -138,7 +142,8 @@ class QuarantineMachineTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"1, host1, host2, diverged", "1, host1, host1, yields", "1, , host2, yields", "2, host1, host2, yields"})
+    @CsvSource({"1, host1, host2, diverged", "1, host1, host1, yields", "1, , host2, yields", "2, host1, host2, yields"
+    })
     void keepsBothStatesIfDataExistsTwice(int replicas, String here, String there, String outcome) {
         host.own.stateful = Map.of("db", new ManagerReport.Replicas(replicas, here == null ? Set.of() : Set.of(here)));
         reportOldLeader().stateful = Map.of("db", new ManagerReport.Replicas(replicas, Set.of(there)));
@@ -205,10 +210,13 @@ class QuarantineMachineTest {
         QuarantineFixture one = forced("2", "");
         Report own = new Report("2", "2").ledBy("2", "2");
         own.epoch = 1;
-        QuarantineFixture two = new QuarantineFixture(own, Quarantine.NONE.withFork(fork("2", "1", "", new LogPosition(5, 110), secondBaseline), 2377));
+        QuarantineFixture two = new QuarantineFixture(
+                own, Quarantine.NONE.withFork(fork("2", "1", "", new LogPosition(5, 110), secondBaseline), 2377));
         one.own.contents = Optional.of(first);
         two.own.contents = Optional.of(second);
-        assertThat(one.run(1).blocked() + two.run(1).blocked()).as("one manager of two is no quorum").isEmpty();
+        assertThat(one.run(1).blocked() + two.run(1).blocked())
+                .as("one manager of two is no quorum")
+                .isEmpty();
 
         one.others.add(two.own);
         two.others.add(one.own);
@@ -216,7 +224,9 @@ class QuarantineMachineTest {
             one.run(1);
             two.run(1);
         }
-        assertThat((one.quarantine().isYielding() ? "1" : "") + (two.quarantine().isYielding() ? "2" : "")).isEqualTo(yielding);
+        assertThat((one.quarantine().isYielding() ? "1" : "")
+                        + (two.quarantine().isYielding() ? "2" : ""))
+                .isEqualTo(yielding);
     }
 
     @Test
@@ -250,9 +260,12 @@ class QuarantineMachineTest {
     @Test
     void keepsFirstRecordOnRetryAndAddsSecondForce() {
         Quarantine first = forced("345", "2").quarantine();
-        assertThat(first.withFork(fork("1", "345", "2", new LogPosition(9, 9), BASELINE), 2377)).isEqualTo(first);
-        assertThat(first.withFork(fork("1", "67", "", new LogPosition(9, 9), BASELINE), 2377).blockedManagers())
-                .extracting(OldManager::id).containsExactlyInAnyOrder("2", "3", "4", "5", "6", "7");
+        assertThat(first.withFork(fork("1", "345", "2", new LogPosition(9, 9), BASELINE), 2377))
+                .isEqualTo(first);
+        assertThat(first.withFork(fork("1", "67", "", new LogPosition(9, 9), BASELINE), 2377)
+                        .blockedManagers())
+                .extracting(OldManager::id)
+                .containsExactlyInAnyOrder("2", "3", "4", "5", "6", "7");
     }
 
     @ParameterizedTest

@@ -5,6 +5,7 @@ import static dev.holdfast.swarm.core.NodeBuilder.manager;
 import static dev.holdfast.swarm.core.NodeBuilder.unreachable;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.swarm.core.NodeBuilder;
 import dev.holdfast.swarm.core.SnapshotBuilder;
 import dev.holdfast.swarm.core.WorldBuilder;
 import dev.holdfast.swarm.core.cluster.ApiReply;
@@ -12,11 +13,13 @@ import dev.holdfast.swarm.core.cluster.Availability;
 import dev.holdfast.swarm.core.cluster.ClusterFacts;
 import dev.holdfast.swarm.core.cluster.DockerFault;
 import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.NetworkAttachment;
 import dev.holdfast.swarm.core.cluster.NodeAddresses;
 import dev.holdfast.swarm.core.cluster.NodeSetup;
 import dev.holdfast.swarm.core.cluster.OwnNode;
 import dev.holdfast.swarm.core.cluster.SwarmInventory;
+import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.HealConfig.RejoinMode;
 import dev.holdfast.swarm.core.config.RecoveryPolicy;
@@ -29,12 +32,16 @@ import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.RequiredPolicy;
 import dev.holdfast.swarm.core.plan.Result;
+import dev.holdfast.swarm.core.quarantine.Baseline;
+import dev.holdfast.swarm.core.quarantine.Quarantine;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.ActionHistory;
 import dev.holdfast.swarm.core.world.DockerState;
 import dev.holdfast.swarm.core.world.Observation;
+import dev.holdfast.swarm.core.world.QuarantineTracking;
 import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.StorageStatus;
+import dev.holdfast.swarm.core.world.World;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
@@ -219,6 +226,24 @@ class RejoinRuleTest {
     }
 
     // Whether the node has dropped out.
+
+    /** The node's leader m2 has already joined the side of m3, and Docker still forwards requests to its address. */
+    @Test
+    void staysManagerOfItsOwnSideWhileDockerShowsSideThatItMustJoin() {
+        builder.withLeader(manager(1), leader(2)).runSeconds(2);
+        var choice = new dev.holdfast.swarm.core.quarantine.Decision(
+                "m2", 0, Set.of("m3"), Set.of("m1", "m2"), Optional.of(7L), Set.of());
+        Quarantine quarantine = new Quarantine(Optional.of("m1"), 2377, List.of(), Optional.of(choice), Set.of());
+        builder.apply(new Observation.QuarantineChanged(QuarantineTracking.restore(quarantine, Baseline.UNKNOWN)));
+
+        SwarmNode demoted = new NodeBuilder(1).build();
+        World world =
+                builder.withLeader(demoted, leader(3), manager(4)).runSeconds(2).world();
+
+        assertThat(world.hasLeader()).isFalse();
+        assertThat(world.managers()).extracting(Manager::id).containsExactly("m1", "m2");
+        assertThat(world.persistentState().nodeRoles().wasManager()).isTrue();
+    }
 
     @Test
     void doesNotConsiderLeavingWhileItsManagerIsStopping() {
