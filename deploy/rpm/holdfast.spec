@@ -60,6 +60,7 @@ fi
 /usr/lib/holdfast
 /usr/lib/systemd/system/holdfast.service
 /usr/lib/systemd/system/holdfast-quarantine.service
+/usr/lib/systemd/system/holdfast-shutdown.target
 /usr/lib/systemd/system/multi-user.target.wants/holdfast-quarantine.service
 /usr/lib/systemd/system/docker.service.wants
 /usr/share/holdfast

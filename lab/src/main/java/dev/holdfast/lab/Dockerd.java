@@ -143,7 +143,7 @@ public final class Dockerd extends Engine implements AutoCloseable {
         importImage();
     }
 
-    /** Waits until the engine responds. On a real host, this is when systemd starts the units ordered after it. */
+    /** Waits until the engine responds.  On a real host, this is when systemd starts keepalived. */
     public void awaitAnswer() {
         Await.until("the Docker engine of " + host, Await.LIMIT, () -> {
             if (!process().isAlive()) {

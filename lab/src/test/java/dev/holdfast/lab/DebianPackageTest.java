@@ -28,6 +28,7 @@ class DebianPackageTest {
     private static final Duration SOON = Duration.ofSeconds(30);
     private static final String UNIT = "holdfast.service";
     private static final String CONFIG = "/etc/holdfast/holdfast.conf";
+    private static final String QUARANTINE = "/usr/lib/holdfast/bin/holdfast-quarantine";
     private static final String FILL_TMP = "mount -t tmpfs -o nr_inodes=1 tmpfs /tmp";
     /** The longest outage that a handover may cause on a busy machine. An unplanned failover takes at least 3.2 s. */
     private static final Duration PLANNED = Duration.ofMillis(1500);
@@ -144,6 +145,44 @@ class DebianPackageTest {
         assertThat(debian.run("find", "/", "-xdev", "-name", "*holdfast*", "-not", "-name", "*.deb")
                         .out())
                 .isEmpty();
+    }
+
+    /** The stand-in for Docker records what it finds when it starts and stops, and is never ready until told so. */
+    @Test
+    void restoresQuarantineBeforeDockerStartsAndRunsAgentUntilDockerStops(Lab lab) throws IOException {
+        Debian debian = boot(lab.host("a"), lab);
+        install(debian, first);
+        debian.write(CONFIG, Router.of(Mode.V3_FAST, 200).holdfast(debian.host()));
+        debian.write("/var/lib/holdfast/quarantine.blocks", "192.0.2.7 2377\n2001:db8::7 2377\n");
+        debian.write("/etc/systemd/system/docker.service", """
+                [Service]
+                Type=oneshot
+                RemainAfterExit=yes
+                ExecStart=/bin/sh -c '{ ip rule; ip -6 rule; } >/run/rules; until [ -e /run/ready ]; do sleep 0.1; done'
+                ExecStop=/bin/sh -c 'systemctl is-active holdfast >/run/agent-state; true'
+                """);
+        debian.write("/etc/systemd/system/up.target", "[Unit]\nWants=docker.service holdfast.service\n");
+        debian.write(
+                "/etc/systemd/system/down.target",
+                "[Unit]\nConflicts=docker.service holdfast.service\nAfter=docker.service\n");
+        debian.run("systemctl", "daemon-reload").orThrow();
+
+        debian.run("systemctl", "start", "--no-block", "up.target").orThrow();
+        await(debian, "ActiveState", "active");
+        assertThat(debian.property("docker.service", "ActiveState")).isEqualTo("activating");
+        assertThat(debian.run("cat", "/run/rules").out()).contains("to 192.0.2.7 ", "to 2001:db8::7 ");
+        assertThat(debian.run(QUARANTINE, "end").err()).contains("stop the agent first");
+
+        debian.write("/run/ready", "");
+        Await.until(
+                "the shutdown order to apply",
+                SOON,
+                () -> debian.property("holdfast-shutdown.target", "ActiveState").equals("active"));
+        debian.run("systemctl", "start", "down.target").orThrow();
+        assertThat(debian.run("cat", "/run/agent-state").out()).isEqualTo("inactive\n");
+
+        debian.run(QUARANTINE, "end").orThrow();
+        assertThat(debian.run("sh", "-c", "ip rule; ip -6 rule").out()).doesNotContain("blackhole");
     }
 
     /** Exercises every feature that the hardening drop-in could break. */

@@ -148,9 +148,13 @@ public final class Machines {
     public void powerOn(List<Dockerd> engines) {
         powerOnWithoutTool(engines);
         for (Dockerd engine : engines) {
-            engine.awaitAnswer();
+            // The agent starts together with Docker, both as a container and as a service.
+            if (tool != FailoverTool.HOLDFAST) {
+                engine.awaitAnswer();
+            }
             launchTool(engine);
         }
+        engines.forEach(Dockerd::awaitAnswer);
         engines.forEach(this::awaitTool);
     }
 

@@ -90,7 +90,8 @@ record DockerInventory(DockerApi api) {
             template.remove("ForceUpdate");
         }
         boolean isJob = spec.path("Labels").has(CRON_LABEL)
-                || spec.at("/TaskTemplate/RestartPolicy/Condition").asText().equals("none");
+                || (spec.at("/TaskTemplate/RestartPolicy/Condition").asText().equals("none")
+                        && spec.at("/Mode/Replicated/Replicas").asInt() <= 1);
         if (isJob && spec.at("/Mode/Replicated") instanceof ObjectNode replicated) {
             replicated.remove("Replicas");
             spec.withObject("/Labels").remove(CRON_STATE_LABEL);

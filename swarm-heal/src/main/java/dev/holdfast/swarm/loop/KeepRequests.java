@@ -132,18 +132,14 @@ public final class KeepRequests {
             throw new RefusedException("there is nothing to choose: " + kept.host()
                     + " blocks no manager, and no other side of the Swarm responds");
         }
-        return new Choice(
-                decision,
-                new Effect(
-                        List.copyOf(keptHosts),
-                        List.copyOf(discarded),
-                        kept.side().isEmpty()));
+        return new Choice(decision, new Effect(List.copyOf(keptHosts), List.copyOf(discarded), decision.forces()));
     }
 
-    /** Forces a new cluster, once, if an operator has chosen this node's state and it has no leader. */
+    /** Forces a new cluster, once, if an operator has chosen this node's state while it had no leader. */
     void forceIfChosen(World current) {
         Optional<Decision> decision = current.quarantine().decision();
         if (current.quarantine().isKeptByOperator()
+                && decision.orElseThrow().forces()
                 && current.docker().is(SwarmState.NO_LEADER)
                 && !decision.equals(forcedFor)) {
             forcedFor = decision;

@@ -138,8 +138,12 @@ final class QuarantineKeeper {
         Optional<String> blockFailure = addRules(
                 wanted.blocks().stream().filter(stored.blocks()::contains).toList());
         inSync = saveFailure.isEmpty() && unblockFailure.isEmpty();
-        var _ = world.updateQuarantine(current ->
-                current.transientState().quarantine().withOutcome(stored, blockFailure.or(() -> unblockFailure)));
+        Optional<String> unenforced = saveFailure
+                .filter(_ -> !stored.blocks().containsAll(wanted.blocks()))
+                .or(() -> blockFailure)
+                .or(() -> unblockFailure);
+        var _ = world.updateQuarantine(
+                current -> current.transientState().quarantine().withOutcome(stored, unenforced));
         if (!tracking.baseline().equals(savedBaseline)
                 && files.directory().trySave(QuarantineFiles.BASELINE, tracking.baseline())) {
             savedBaseline = tracking.baseline();

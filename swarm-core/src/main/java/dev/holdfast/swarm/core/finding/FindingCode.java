@@ -432,6 +432,7 @@ public enum FindingCode implements LabeledEnum {
             detail if comparing: The other side has a leader, but one of the two sides cannot list its services and secrets.
             step: Start the current version of Holdfast on {hosts|and}, and Holdfast continues by itself.
             step: To keep the recovered Swarm and discard whatever was changed on the other side, run sudo holdfast heal keep {host}
+            step: To keep the other side instead, for example if its join token was rotated, make {host} leave the Swarm and join that side.
 
             when recordLost:
             title: The quarantine on {host} cannot end by itself
@@ -441,7 +442,7 @@ public enum FindingCode implements LabeledEnum {
             when blockFailure:
             title: {host} cannot enforce its quarantine
             detail: Cause: {blockFailure}. If the old managers connect, Docker discards any changes that they have made.
-            step: Give the agent on {host} the NET_ADMIN capability, or keep the old managers disconnected until you have checked their changes.
+            step: Give the agent on {host} the NET_ADMIN capability and a writable state directory, or keep the old managers disconnected until you have checked their changes.
             """),
 
     /** A person or a script forced a new cluster without Holdfast within the last 24 hours. */

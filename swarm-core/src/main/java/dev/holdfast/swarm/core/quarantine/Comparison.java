@@ -35,7 +35,14 @@ record Comparison(ManagerReport rival, Verdict verdict, List<String> differences
         UNKNOWN
     }
 
-    private record Changes(boolean own, boolean rival, List<String> objects) {}
+    private record Changes(boolean own, boolean rival, List<String> objects) {
+        Changes withNewManagers(List<String> ours, List<String> theirs) {
+            return new Changes(
+                    own || !ours.isEmpty(),
+                    rival || !theirs.isEmpty(),
+                    Stream.of(objects, ours, theirs).flatMap(List::stream).toList());
+        }
+    }
 
     /** Compares the sides, given this host's forks that have left a manager of the rival behind. */
     static Comparison of(ManagerReport own, ManagerReport rival, List<Fork> forks) {
@@ -44,7 +51,10 @@ record Comparison(ManagerReport rival, Verdict verdict, List<String> differences
         if (ours.isEmpty() || theirs.isEmpty()) {
             return new Comparison(rival, Verdict.UNKNOWN, List.of(), List.of());
         }
-        Changes changes = findChanges(ours.get(), theirs.get(), findBaseline(own, rival, forks));
+        List<Fork> all =
+                Stream.concat(forks.stream(), forksAgainst(own, rival).stream()).toList();
+        Changes changes = findChanges(ours.get(), theirs.get(), findBaseline(own, rival, forks))
+                .withNewManagers(findNewManagers(own, rival, all), findNewManagers(rival, own, all));
         List<String> split =
                 findSplitServices(own.side().orElseThrow(), rival.side().orElseThrow());
         Verdict verdict;
@@ -58,6 +68,20 @@ record Comparison(ManagerReport rival, Verdict verdict, List<String> differences
             verdict = bothForced && hasSmallerId ? Verdict.KEEP : Verdict.YIELD;
         }
         return new Comparison(rival, verdict, changes.objects(), split);
+    }
+
+    /** Returns the hosts that only one side has made managers. The contents omit roles, which a rejoin changes too. */
+    private static List<String> findNewManagers(ManagerReport side, ManagerReport other, List<Fork> forks) {
+        return side.members().stream()
+                .filter(member -> other.members().stream()
+                        .noneMatch(known -> known.endpoint().equals(member.endpoint())))
+                .filter(member -> forks.stream()
+                        .noneMatch(fork -> fork.forcerId().equals(member.id())
+                                || fork.managers().stream()
+                                        .anyMatch(old ->
+                                                old.id().equals(member.id()) || member.hasEndpoint(old.endpoint()))))
+                .map(member -> "manager " + member.name())
+                .toList();
     }
 
     /** Returns the rival's forks that have left a manager of this side behind. */

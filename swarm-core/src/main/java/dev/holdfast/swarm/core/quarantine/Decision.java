@@ -18,6 +18,7 @@ import java.util.stream.Stream;
  * @param leavers the managers that <em>yield</em>: they leave the Swarm, and join the winners
  * @param leaversDigest for an automatic decision, the digest of the leavers' contents. Any change cancels the decision
  * @param releasedForks the IDs of the winners' forks, whose blocks end
+ * @param forces whether the chosen host had no leader, so that the operator has agreed to a forced recovery there
  */
 public record Decision(
         String decidedBy,
@@ -25,13 +26,21 @@ public record Decision(
         Set<String> winners,
         Set<String> leavers,
         Optional<Long> leaversDigest,
-        Set<Long> releasedForks) {
+        Set<Long> releasedForks,
+        boolean forces) {
 
     /** Returns the automatic decision that this node's side, which has nothing to lose, joins the rival. */
     static Decision toYield(ManagerReport own, ManagerReport rival, long ownDigest) {
         Set<String> winners = new HashSet<>(rival.memberIds());
         winners.removeAll(own.memberIds());
-        return new Decision(own.nodeId().orElseThrow(), 0, winners, own.memberIds(), Optional.of(ownDigest), Set.of());
+        return new Decision(
+                own.nodeId().orElseThrow(),
+                0,
+                winners,
+                own.memberIds(),
+                Optional.of(ownDigest),
+                Set.of(),
+                /* forces= */ false);
     }
 
     /** Returns an operator's decision to keep the state of one host, given the reports of all reachable managers. */
@@ -59,7 +68,14 @@ public record Decision(
                 .flatMap(report -> report.forks().stream())
                 .map(Fork::id)
                 .collect(Collectors.toSet());
-        return new Decision(own.nodeId().orElseThrow(), latest + 1, winners, leavers, Optional.empty(), forks);
+        return new Decision(
+                own.nodeId().orElseThrow(),
+                latest + 1,
+                winners,
+                leavers,
+                Optional.empty(),
+                forks,
+                kept.side().isEmpty());
     }
 
     public boolean isByOperator() {

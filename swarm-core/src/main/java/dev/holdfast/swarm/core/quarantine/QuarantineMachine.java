@@ -177,7 +177,13 @@ public final class QuarantineMachine {
                 comparisons.add(Comparison.of(own, report, forks));
             }
         }
-        return comparisons;
+        // One listing is enough for a side, whose other managers may not have listed its contents yet.
+        return comparisons.stream()
+                .filter(comparison -> comparison.verdict() != Verdict.UNKNOWN
+                        || comparisons.stream()
+                                .noneMatch(other -> other.verdict() != Verdict.UNKNOWN
+                                        && other.rival().hasSameLeaderAs(comparison.rival())))
+                .toList();
     }
 
     /** Yields to a rival that has everything that this side has, or lets Docker merge a rival that has nothing more. */

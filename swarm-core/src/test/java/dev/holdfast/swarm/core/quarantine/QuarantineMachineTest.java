@@ -168,6 +168,22 @@ class QuarantineMachineTest {
     }
 
     @Test
+    void needsContentsFromOnlyOneManagerOfASide() {
+        host.own.contents = Optional.of("web=1 db=2");
+        reportOldLeader();
+        host.report("3", "123").ledBy("2", "23").contents = Optional.empty();
+        assertThat(host.run(1).outcome()).isEqualTo("releases");
+    }
+
+    @Test
+    void countsPromotionAsChange() {
+        host.own.contents = Optional.of("web=1 db=2");
+        reportOldLeader().members = "1234";
+        assertThat(host.run(1).outcome()).isEqualTo("diverged");
+        assertThat(host.state.situation().differences()).contains("manager host4");
+    }
+
+    @Test
     void leavesYieldToOperatorIfPolicyForbidsIt() {
         host.yieldObstacle = Optional.of("the policy is observe");
         reportOldLeader();

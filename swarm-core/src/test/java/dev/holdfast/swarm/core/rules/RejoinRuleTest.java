@@ -232,7 +232,7 @@ class RejoinRuleTest {
     void staysManagerOfItsOwnSideWhileDockerShowsSideThatItMustJoin() {
         builder.withLeader(manager(1), leader(2)).runSeconds(2);
         var choice = new dev.holdfast.swarm.core.quarantine.Decision(
-                "m2", 0, Set.of("m3"), Set.of("m1", "m2"), Optional.of(7L), Set.of());
+                "m2", 0, Set.of("m3"), Set.of("m1", "m2"), Optional.of(7L), Set.of(), /* forces= */ false);
         Quarantine quarantine = new Quarantine(Optional.of("m1"), 2377, List.of(), Optional.of(choice), Set.of());
         builder.apply(new Observation.QuarantineChanged(QuarantineTracking.restore(quarantine, Baseline.UNKNOWN)));
 
