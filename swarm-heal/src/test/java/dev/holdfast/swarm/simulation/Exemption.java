@@ -64,11 +64,11 @@ enum Exemption {
     /** Docker responded so slowly that Swarm started the task before it was pinned. */
     PINS_TOO_SLOW(1),
     /** A host was lost while no agent on a manager was running, allowed and able to pin its services. */
-    NO_AGENT_TO_PIN(100),
+    NO_AGENT_TO_PIN(30),
     /** A deploy removed a pin, and Swarm started the task before an agent had restored it. */
     DEPLOY_BEATS_PIN(10),
     /** A lost host had one of several replicas with separate data, which no pin can keep from moving. */
-    REPLICAS_MOVE(200),
+    REPLICAS_MOVE(540),
     /** Swarm started a task while its predecessor was still running, before any agent could pause the node. */
     SWARM_OVERLAPS(145),
     /** The repair needs the peer channel or a rejoin, and the configuration disables that feature. */

@@ -80,7 +80,7 @@ final class LostHostChecker {
         boolean anyAgentHadTime =
                 simulation.hosts.stream().anyMatch(manager -> manager.docker.branch == branch && hadTimeToPin(manager));
         simulation.report(new Violation(
-                Violation.Kind.STARTED_WITHOUT_DATA,
+                Violation.Kind.MOVED_FROM_LOST_HOST,
                 "s%d starts on %s instead of waiting for %s".formatted(task.service(), host, dataNode.host()),
                 Exemption.firstOf(
                         Exemption.REPLICAS_MOVE.when(Bits.count(spec.hosts()) > 1),

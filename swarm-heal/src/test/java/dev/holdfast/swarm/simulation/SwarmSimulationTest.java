@@ -136,7 +136,7 @@ class SwarmSimulationTest {
         assertThat(IntStream.rangeClosed(1, RACE_SEEDS))
                 .as("without pins, the service moves for some seed")
                 .anyMatch(seed -> SimulationRunner.violationKinds(lostHost.withSeed(seed), Setup.without("PIN"))
-                        .contains(Violation.Kind.STARTED_WITHOUT_DATA));
+                        .contains(Violation.Kind.MOVED_FROM_LOST_HOST));
     }
 
     @Test

@@ -38,8 +38,10 @@ record Violation(Kind kind, String text, Optional<Exemption> exemption) {
         PREMATURE_ACTION,
         /** A repair of several steps was left unfinished. */
         UNFINISHED_REPAIR,
-        /** An agent's operation or the loss of a host caused a service to run without its data. */
+        /** An agent's operation caused a service to run without its data. */
         STARTED_WITHOUT_DATA,
+        /** A stateful service started on another host instead of waiting for its own. */
+        MOVED_FROM_LOST_HOST,
         /** Two tasks write to one volume at the same time. */
         TWO_WRITERS,
         /** An agent forced in a configuration in which Docker stops the node and cannot start it again. */
