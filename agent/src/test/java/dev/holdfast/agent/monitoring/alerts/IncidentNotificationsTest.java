@@ -107,6 +107,41 @@ class IncidentNotificationsTest {
     }
 
     @Test
+    void keepsAnUnpinnedDatabaseOnItsHostThroughARebootWithoutANotification() {
+        cluster.swarm().deploy("db", "cube03").withData();
+        cluster.run(300);
+        List<String> before = titles();
+
+        cube03.shutDown();
+        cluster.run(90);
+        cube03.boot();
+        cluster.run(400);
+
+        assertThat(titles()).isEqualTo(before);
+        assertThat(history())
+                .anyMatch(line -> line.contains("temporarily pinned db to cube03"))
+                .anyMatch(line -> line.contains("unpinned db from cube03"))
+                .noneMatch(line -> line.contains("without its data"));
+    }
+
+    @Test
+    void reportsAMoveAtOnceAndDoesNotCallTheMovedServiceNormal() {
+        ScriptedSwarm.Service database =
+                cluster.swarm().deploy("db", "cube03").withData().pinnedTo("cube03");
+        cluster.run(60);
+        cube03.losePower();
+        cluster.run(300);
+
+        database.pinnedTo("cube02").moveTo("cube02");
+        cluster.run(30);
+        assertThat(lastMessage().title()).isEqualTo("db was moved to cube02 without its data");
+
+        cluster.run(300);
+        assertThat(cluster.messages())
+                .noneMatch(message -> (message.title() + message.text()).contains("db is running normally"));
+    }
+
+    @Test
     void warnsAboutEachUnpinnedServiceAndResolvesItSeparately() {
         ScriptedSwarm.Service database = cluster.swarm().deploy("db", "cube01").withData();
         cluster.run(200);

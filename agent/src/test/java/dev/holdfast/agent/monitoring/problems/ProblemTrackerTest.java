@@ -40,7 +40,7 @@ class ProblemTrackerTest {
     @CsvSource({
         "SERVICE_DEGRADED, 40, false", "SERVICE_DEGRADED, 45, true",
         "HOOK_FAILED, 120, false", "HOOK_FAILED, 125, true",
-        "TEMPORARY_PIN, 600, false"
+        "DATA_LEFT_BEHIND, 5, true", "TEMPORARY_PIN, 600, false"
     })
     void firesAfterTheDelayOfItsSeverity(FindingCode code, int seconds, boolean fires) {
         assertThat(run(seconds, finding(code, "web")).firing()).hasSize(fires ? 1 : 0);
