@@ -51,6 +51,12 @@ public record RejoinProcedure(World world, ActionHistory.Entry leaveEntry, Opera
      * may have been false.
      */
     private static final Duration NEWEST_STATE_ONLY_PERIOD = Duration.ofMinutes(10);
+    /**
+     * Docker removes the old tasks' overlay networks two seconds after it has stopped those tasks ({@code
+     * controller.Shutdown} in Moby). New tasks would keep such a network, and no other node would learn their addresses.
+     */
+    private static final Duration NETWORK_REMOVAL_TIME = Duration.ofSeconds(4);
+
     /** Attempts to copy the labels, or to reconnect a container. With their backoff, they outlast a leader election. */
     private static final int MAX_ATTEMPTS = 5;
 
@@ -174,6 +180,12 @@ public record RejoinProcedure(World world, ActionHistory.Entry leaveEntry, Opera
                 .findFirst();
         if (oldTask.isPresent()) {
             return planStop(oldTask.get());
+        }
+        if (leaveEntry.endedAt().isYoungerThan(NETWORK_REMOVAL_TIME, world.now())) {
+            return new Plan.Wait(
+                    Reason.REJOINING,
+                    "Docker is removing the old overlay networks",
+                    leaveEntry.endedAt().plus(NETWORK_REMOVAL_TIME));
         }
         return switch (RejoinRule.chooseAdvertiseAddress(world, leave.formerNode())) {
             case AdvertiseAddress.Unusable address -> RejoinRule.refuseUnusableAddress(address);

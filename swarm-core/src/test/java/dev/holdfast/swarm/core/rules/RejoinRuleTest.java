@@ -223,6 +223,9 @@ class RejoinRuleTest {
         builder.runSeconds(GRACE_SECONDS);
         execute(Decision.LEAVE_OUTSIDE_RAFT, result);
         setDockerStateWithoutNodeId(SwarmState.INACTIVE);
+        // Docker needs this time to remove the overlay networks of the old tasks.
+        assertThat(decideAfterSeconds(3)).isEqualTo(Decision.WAIT_FOR_DOCKER);
+        builder.runSeconds(1);
     }
 
     // Whether the node has dropped out.
@@ -410,6 +413,7 @@ class RejoinRuleTest {
                     .containsExactly(new Endpoint("10.0.0.2", 2377));
             execute(expected, Result.SUCCESS);
             setDockerStateWithoutNodeId(SwarmState.INACTIVE);
+            builder.runSeconds(4);
             assertThat(executeJoin(Result.SUCCESS).advertiseAddress()).isEqualTo(newAddress);
         }
     }
@@ -744,6 +748,7 @@ class RejoinRuleTest {
         builder.runSeconds(GRACE_SECONDS);
         execute(Decision.LEAVE_OUTSIDE_RAFT, Result.SUCCESS);
         setDockerStateWithoutNodeId(SwarmState.INACTIVE);
+        builder.runSeconds(4);
 
         // For ten minutes, the node asks only the agent with the highest epoch. Then it asks all agents in turn.
         assertThat(executeJoin(Result.FAILURE).agents()).containsExactly("liar");
