@@ -107,7 +107,7 @@ record Comparison(ManagerReport rival, Verdict verdict, List<String> differences
         }
         Comparator<Fork> earliestFirst = Comparator.comparing(
                         (Fork fork) -> fork.logEnd().orElse(new LogPosition(0, 0)))
-                .thenComparing(Fork::id);
+                .thenComparingLong(Fork::id);
         return Collections.min(all, earliestFirst).baseline();
     }
 
