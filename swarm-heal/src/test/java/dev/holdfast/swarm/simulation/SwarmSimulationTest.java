@@ -243,11 +243,11 @@ class SwarmSimulationTest {
 
     @Test
     void coversEverySafeguardWithScenario() {
-        // Disabling the gate's journal check has no effect, because the executor also refuses operations that it
-        // cannot journal.
+        // Disabling these two has no effect, because the executor also refuses an operation that it cannot journal,
+        // and a forced recovery that it cannot quarantine.
         assertThat(safeguardCases().map(SafeguardCase::safeguard).distinct())
                 .containsExactlyElementsOf(Setup.safeguards()
-                        .filter(name -> !name.equals(Gate.Check.JOURNAL.name()))
+                        .filter(name -> !name.equals(Gate.Check.JOURNAL.name()) && !name.equals("CanQuarantine"))
                         .toList());
     }
 

@@ -24,7 +24,7 @@ record Clearance(Fork fork, Evidence evidence, Map<Endpoint, PortWatch> ports) {
         }
         // A survivor cannot know whether the forced recovery took place, so it must not tell others to end the block.
         boolean isAbandoned =
-                !isForcer && hasRival && isUnforced() && copies().findAny().isEmpty();
+                !isForcer && copies().findAny().isEmpty() && ((hasRival && isUnforced()) || hasLostForcedCluster());
         boolean isFinished = (next.released() || next.blocked().isEmpty())
                 && next.outstanding().stream().allMatch(manager -> manager.status() == Status.REMOVED);
         return isAbandoned || isFinished ? Optional.empty() : Optional.of(next);
@@ -43,6 +43,16 @@ record Clearance(Fork fork, Evidence evidence, Map<Endpoint, PortWatch> ports) {
                                 .anyMatch(manager -> portOf(manager)
                                         .filter(PortWatch::isOpen)
                                         .isPresent()));
+    }
+
+    /** Returns whether the forcer has left the Swarm before this node could follow it into the forced cluster. */
+    private boolean hasLostForcedCluster() {
+        Stream<Endpoint> forcer = evidence.own().members().stream()
+                .filter(member -> member.id().equals(fork.forcerId()))
+                .flatMap(member -> member.endpoint().stream());
+        return evidence.own().hasDiscardedState()
+                && forcer.anyMatch(endpoint -> evidence.others().stream()
+                        .anyMatch(report -> report.isFromHostAt(endpoint) && !report.isFrom(fork.forcerId())));
     }
 
     /** Returns whether this node still has the old Raft state. Both forcing and joining add to the log. */

@@ -151,6 +151,7 @@ public final class QuarantineMachine {
     private boolean belongsTo(Fork fork, ManagerReport holder, Quarantine quarantine) {
         if (quarantine.isYielding()) {
             return quarantine.nodeId().isEmpty()
+                    && holder.side().isPresent()
                     && holder.isFromAnyOf(quarantine.decision().orElseThrow().winners());
         }
         Set<Status> invited = Set.of(Status.SURVIVOR, Status.BEHIND, Status.ADMITTED);

@@ -7,11 +7,13 @@ import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.data.PinCandidate;
+import dev.holdfast.swarm.core.quarantine.Fork;
 import dev.holdfast.swarm.core.quarantine.ManagerReport;
 import dev.holdfast.swarm.core.quarantine.Quarantine;
 import dev.holdfast.swarm.core.rejoin.RejoinProcedure;
 import dev.holdfast.swarm.core.world.KnownManagers;
 import dev.holdfast.swarm.core.world.ManagerReports;
+import dev.holdfast.swarm.core.world.QuarantineTracking;
 import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.TaskMap;
 import dev.holdfast.swarm.core.world.World;
@@ -47,7 +49,12 @@ public final class OwnManagerReport {
         Set<InetAddress> addresses =
                 new HashSet<>(world.result(new Query.ListLocalAddresses()).orElse(Set.of()));
         addresses.removeAll(world.config().vips());
-        Quarantine stored = world.transientState().quarantine().stored();
+        QuarantineTracking tracking = world.transientState().quarantine();
+        Quarantine stored = tracking.stored();
+        // A survivor is let in once it reports the fork, so it must not report one that it cannot enforce.
+        List<Fork> forks = stored.forks().stream()
+                .filter(fork -> tracking.blockFailure().isEmpty() || nodeId.equals(Optional.of(fork.forcerId())))
+                .toList();
         return new ManagerReport(
                 members.stream()
                         .filter(member -> nodeId.equals(Optional.of(member.id())))
@@ -61,7 +68,7 @@ public final class OwnManagerReport {
                 logEnd,
                 members,
                 findSide(world),
-                stored.forks(),
+                forks,
                 stored.decision());
     }
 
