@@ -145,6 +145,9 @@ final class FakeCluster {
         /** VRRP routers whose advertisements arrive here, but that do not respond to this host. */
         List<InetAddress> oneWayRouters = List.of();
 
+        /** Why this host cannot add a routing rule, if it cannot. */
+        Optional<String> blockingObstacle = Optional.empty();
+
         Result forceResult = Result.SUCCESS;
         /** The Raft index that Docker's API reports. */
         long indexInApi = 10;
@@ -294,6 +297,7 @@ final class FakeCluster {
             return switch (query) {
                 case Query.PollDocker _ -> new DockerState.PollResult(snapshot(), Optional.empty(), liveRestore);
                 case Query.GetLocalFacts _ -> localFacts();
+                case Query.CheckBlocking _ -> blockingObstacle;
                 case Query.ProbeManager(Endpoint endpoint) when !probesHang -> probe(endpoint);
                 case Query.ProbeWitness(Witness witness) ->
                     new Witness.ProbeResult(

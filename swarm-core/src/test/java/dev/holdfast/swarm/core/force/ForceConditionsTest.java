@@ -15,14 +15,22 @@ import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.config.Witness;
+import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.swarm.core.finding.ForceFindings;
 import dev.holdfast.swarm.core.gate.Gate;
 import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.quarantine.Baseline;
+import dev.holdfast.swarm.core.quarantine.Decision;
+import dev.holdfast.swarm.core.quarantine.Quarantine;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.world.LocalFacts;
+import dev.holdfast.swarm.core.world.Observation;
+import dev.holdfast.swarm.core.world.QuarantineTracking;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -45,6 +53,32 @@ class ForceConditionsTest {
         assertThat(ForceConditions.decide(ForceConditions.ALL, cluster.host1.world())
                         .reason())
                 .isEqualTo(Reason.AWAITING_FIRST_POLL);
+    }
+
+    @ClusterTest(managers = 3)
+    void warnsInAdvanceAndRefusesIfHostCannotQuarantine(FakeCluster cluster) {
+        cluster.host1.blockingObstacle = Optional.of("Operation not permitted");
+        cluster.host1.restartAgent();
+        cluster.letAgentsObserve();
+        assertThat(ForceFindings.of(cluster.host1.world(), "m1"))
+                .extracting(Finding::text)
+                .singleElement()
+                .asString()
+                .contains(Reason.CANNOT_QUARANTINE.text());
+
+        cluster.loseHosts(2, 3);
+        cluster.assertRefusesAfter(LONGER_THAN_DELAY, Reason.CANNOT_QUARANTINE);
+    }
+
+    @ClusterTest(managers = 2)
+    void doesNotForceOnSideThatIsYielding(FakeCluster cluster) {
+        Decision decision =
+                new Decision("m2", 0, Set.of("m7"), Set.of("m1", "m2"), Optional.of(7L), Set.of(), /* forces= */ false);
+        Quarantine yielding = new Quarantine(Optional.of("m1"), 2377, List.of(), Optional.of(decision), Set.of());
+        cluster.host1.builder.apply(
+                new Observation.QuarantineChanged(QuarantineTracking.restore(yielding, Baseline.UNKNOWN)));
+        cluster.loseHosts(2);
+        cluster.assertWaitsAfter(LONGER_THAN_DELAY, Reason.YIELDING);
     }
 
     @ClusterTest(managers = 2)
