@@ -32,7 +32,8 @@ class StateDirectoryTest {
         PersistentState state = fixture.reconciler.world().persistentState();
         assertThat(state.knownManagers().managers()).hasSize(2);
         assertThat(fixture.restart().reconciler.world().persistentState()).isEqualTo(state);
-        assertThat(directory.resolve("deeper").toFile().list()).containsOnly(FILE, Journal.FILE, "reserve");
+        assertThat(directory.resolve("deeper").toFile().list())
+                .containsOnly(FILE, Journal.FILE, "baseline.json", "reserve");
     }
 
     /**
