@@ -1379,7 +1379,7 @@ public enum FindingCode implements LabeledEnum {
     }
 
     private static FindingCode[] leaderFailures() {
-        return new FindingCode[] {TWO_LEADERS, SWARM_NO_LEADER};
+        return new FindingCode[] {SWARM_DIVERGED, TWO_LEADERS, SWARM_NO_LEADER};
     }
 
     private static FindingCode[] networkFailures() {

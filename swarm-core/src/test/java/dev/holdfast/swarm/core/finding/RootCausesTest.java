@@ -46,6 +46,8 @@ class RootCausesTest {
         // cause, subject of the cause, effect, remedies that each effect keeps
         "NODE_DOWN, m2, DATA_HOST_UNAVAILABLE, 0",
         "TWO_LEADERS, swarm, DATA_HOST_UNAVAILABLE, 0",
+        "SWARM_DIVERGED, swarm, NODE_DOWN, 0",
+        "SWARM_DIVERGED, swarm, OVERLAY_BROKEN, 0",
         "OVERLAY_BROKEN, m1, REPAIR_BLOCKED, 1",
         "HOST_UNREACHABLE, m1, TEMPORARY_PIN, 0"
     })
