@@ -8,6 +8,7 @@ import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.core.quarantine.Quarantine;
 import dev.holdfast.swarm.core.reason.Reason;
 import java.time.Duration;
 import java.util.Collections;
@@ -104,15 +105,20 @@ public record NodeRoles(Optional<OwnNode> ownNode, Map<String, ListedRole> byNod
         // A host that asks to rejoin may need its old node demoted first. If that happens while the host is asking,
         // it is part of the rejoin, even if another agent or an operator did it.
         boolean demotedOnRequest = previous == ListedRole.MANAGER
-                && (Readmission.requestingNodeIds(world).contains(node.id()) || isPeerDemoting(world));
+                && (Readmission.requestingNodeIds(world).contains(node.id()) || isRejoinAnnounced(node, world));
         boolean rejoining = previous == ListedRole.REJOINING || demotedOnRequest || wasDemotedForRejoin(node, world);
         return rejoining ? ListedRole.REJOINING : ListedRole.WORKER;
     }
 
-    /** Returns whether another agent has announced a demotion. This agent may have missed the request that caused it. */
-    private static boolean isPeerDemoting(World world) {
+    /**
+     * Returns whether another agent has announced a demotion, or the node's own agent a quarantine, from which it may
+     * yield. This agent may have missed the request that caused the demotion.
+     */
+    private static boolean isRejoinAnnounced(SwarmNode node, World world) {
         return world.peerReports(KnownPeers.PRESENCE_TIMEOUT).stream()
-                .anyMatch(report -> report.healing().intent().equals(Optional.of(Action.DEMOTE)));
+                .anyMatch(report -> report.healing().intent().equals(Optional.of(Action.DEMOTE))
+                        || (report.isFromNode(node.id())
+                                && report.healing().forces().isQuarantine(Quarantine.Phase.ACTIVE)));
     }
 
     private static boolean wasDemotedForRejoin(SwarmNode node, World world) {
