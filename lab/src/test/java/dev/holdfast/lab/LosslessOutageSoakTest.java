@@ -215,7 +215,7 @@ class LosslessOutageSoakTest {
         survivor.docker("stop", "holdfast");
         survivor.docker("rm", "holdfast");
         cluster.machines.startTool(survivor);
-        assertThat(cluster.agent(survivor).hasQuarantine()).isTrue();
+        Await.until("the agent to load the quarantine", LIMIT, cluster.agent(survivor)::hasQuarantine);
         cluster.machines.powerOn(lost);
         cluster.assertNothingLost();
     }
