@@ -126,8 +126,12 @@ public final class QuarantineMachine {
         Timestamp decidedAt = before.decidedAt().orElse(evidence.now());
         boolean hasLeavers = quarantine.isYielding()
                 || evidence.others().stream().anyMatch(report -> report.isFromAnyOf(decision.leavers()));
+        // A node that left after its decision had expired would keep blocking the managers that it has to join.
+        boolean isLeaving = evidence.activity() == Activity.UNKNOWN && quarantine.isYielding();
         return !decision.isOutdatedBy(own)
-                && decidedAt.isYoungerThan(hasLeavers ? DECISION_TIMEOUT : DECISION_SPREAD_TIME, evidence.now());
+                && (isLeaving
+                        || decidedAt.isYoungerThan(
+                                hasLeavers ? DECISION_TIMEOUT : DECISION_SPREAD_TIME, evidence.now()));
     }
 
     /** Copies the forks of a forced cluster that this node belongs to, or is about to join. */

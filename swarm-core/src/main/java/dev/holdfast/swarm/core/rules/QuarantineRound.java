@@ -97,7 +97,11 @@ public final class QuarantineRound {
                 .lastPoll()
                 .filter(_ -> world.docker().isFresh(world.now()))
                 .orElse(null);
-        if (poll == null) {
+        boolean isLeaving = world.history()
+                .running()
+                .filter(entry -> entry.action() == Action.LEAVE)
+                .isPresent();
+        if (poll == null || isLeaving) {
             return Activity.UNKNOWN;
         }
         if (OwnManagerReport.hasLeftToRejoin(world)) {
