@@ -114,12 +114,17 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
                 .map(entry -> new Recovery(world, entry, (Operation.Force) entry.operation(), history.after(entry)));
     }
 
-    /**
-     * Returns whether steps may still follow: the forced recovery is recent, and this node has not tried to leave the
-     * Swarm since.
-     */
+    /** Returns whether steps may still follow: the forced recovery is recent, and this node has not left since. */
     private boolean isOpen() {
-        return isYoungerThan(Outcomes.MAX_AGE) && !hasTried(Action.LEAVE);
+        return isYoungerThan(Outcomes.MAX_AGE) && !mayHaveLeft();
+    }
+
+    /** An attempt to leave counts until its rejoin has ended with the node still under its old ID. */
+    private boolean mayHaveLeft() {
+        return steps.lastExecuted(Action.LEAVE)
+                .filter(leave -> steps.after(leave).lastExecuted(Action.END_REJOIN).isEmpty()
+                        || !force.nodeId().equals(world.nodeId()))
+                .isPresent();
     }
 
     boolean isYoungerThan(Duration age) {
