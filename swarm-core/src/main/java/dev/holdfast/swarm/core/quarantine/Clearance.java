@@ -102,7 +102,7 @@ record Clearance(Fork fork, Evidence evidence, Map<Endpoint, PortWatch> ports) {
                 .filter(report -> report.side().isPresent())
                 .flatMap(report -> report.members().stream()
                         .filter(member -> member.isReachable() || report.epoch() >= fork.epoch()))
-                .anyMatch(member -> member.id().equals(manager.id()) || member.hasEndpoint(manager.endpoint()));
+                .anyMatch(manager::isOnHostOf);
     }
 
     private boolean isRemoved(OldManager manager) {

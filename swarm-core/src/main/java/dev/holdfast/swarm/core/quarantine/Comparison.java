@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.quarantine;
 
+import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.LogPosition;
 import dev.holdfast.swarm.core.cluster.SwarmContents;
 import java.util.ArrayList;
@@ -36,7 +37,7 @@ record Comparison(ManagerReport rival, Verdict verdict, List<String> differences
     }
 
     private record Changes(boolean own, boolean rival, List<String> objects) {
-        Changes withNewManagers(List<String> ours, List<String> theirs) {
+        Changes withRoles(List<String> ours, List<String> theirs) {
             return new Changes(
                     own || !ours.isEmpty(),
                     rival || !theirs.isEmpty(),
@@ -51,10 +52,10 @@ record Comparison(ManagerReport rival, Verdict verdict, List<String> differences
         if (ours.isEmpty() || theirs.isEmpty()) {
             return new Comparison(rival, Verdict.UNKNOWN, List.of(), List.of());
         }
-        List<Fork> all =
-                Stream.concat(forks.stream(), forksAgainst(own, rival).stream()).toList();
+        List<Fork> rivalForks = forksAgainst(own, rival);
         Changes changes = findChanges(ours.get(), theirs.get(), findBaseline(own, rival, forks))
-                .withNewManagers(findNewManagers(own, rival, all), findNewManagers(rival, own, all));
+                .withRoles(
+                        findRoleChanges(own, forks, rival, rivalForks), findRoleChanges(rival, rivalForks, own, forks));
         List<String> split =
                 findSplitServices(own.side().orElseThrow(), rival.side().orElseThrow());
         Verdict verdict;
@@ -70,18 +71,32 @@ record Comparison(ManagerReport rival, Verdict verdict, List<String> differences
         return new Comparison(rival, verdict, changes.objects(), split);
     }
 
-    /** Returns the hosts that only one side has made managers. The contents omit roles, which a rejoin changes too. */
-    private static List<String> findNewManagers(ManagerReport side, ManagerReport other, List<Fork> forks) {
-        return side.members().stream()
+    /** Returns the hosts that one side has promoted or demoted. The contents omit roles, which a rejoin changes too. */
+    private static List<String> findRoleChanges(
+            ManagerReport side, List<Fork> forks, ManagerReport other, List<Fork> otherForks) {
+        List<Fork> all = Stream.concat(forks.stream(), otherForks.stream()).toList();
+        Stream<String> promoted = side.members().stream()
                 .filter(member -> other.members().stream()
                         .noneMatch(known -> known.endpoint().equals(member.endpoint())))
-                .filter(member -> forks.stream()
-                        .noneMatch(fork -> fork.forcerId().equals(member.id())
-                                || fork.managers().stream()
-                                        .anyMatch(old ->
-                                                old.id().equals(member.id()) || member.hasEndpoint(old.endpoint()))))
-                .map(member -> "manager " + member.name())
-                .toList();
+                .filter(member -> all.stream().noneMatch(fork -> fork.includes(member)))
+                .map(Manager::name);
+        Stream<String> demoted = forks.isEmpty()
+                ? findMissingInOldCluster(side, otherForks.getFirst(), other)
+                : forks.getLast().managers().stream()
+                        .filter(old -> old.status() == OldManager.Status.MERGED && !side.hasMember(old))
+                        .map(OldManager::host);
+        return Stream.concat(promoted, demoted).map(host -> "manager " + host).toList();
+    }
+
+    /** A cluster that has not been forced loses a member only through a demotion. */
+    private static Stream<String> findMissingInOldCluster(ManagerReport old, Fork fork, ManagerReport forced) {
+        Stream<String> forcer = forced.members().stream()
+                .filter(member ->
+                        member.id().equals(fork.forcerId()) && !old.memberIds().contains(member.id()))
+                .map(Manager::name);
+        return Stream.concat(
+                forcer,
+                fork.managers().stream().filter(manager -> !old.hasMember(manager)).map(OldManager::host));
     }
 
     /** Returns the rival's forks that have left a manager of this side behind. */

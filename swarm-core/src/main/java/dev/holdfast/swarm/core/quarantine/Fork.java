@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.quarantine;
 
+import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.LogPosition;
 import dev.holdfast.swarm.core.cluster.SwarmContents;
 import dev.holdfast.swarm.core.quarantine.OldManager.Status;
@@ -69,6 +70,11 @@ public record Fork(
     boolean hasManagerAhead() {
         return managers.stream()
                 .anyMatch(manager -> manager.status() == Status.AHEAD || manager.status() == Status.YIELDING);
+    }
+
+    /** Returns whether the member's host was a manager at the time of the forced recovery. */
+    boolean includes(Manager member) {
+        return forcerId.equals(member.id()) || managers.stream().anyMatch(old -> old.isOnHostOf(member));
     }
 
     /** Returns whether the reporting node's Raft group contains a manager that this fork has left behind. */

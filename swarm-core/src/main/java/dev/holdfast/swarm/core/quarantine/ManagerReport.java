@@ -79,6 +79,10 @@ public record ManagerReport(
         return members.stream().map(Manager::id).collect(Collectors.toSet());
     }
 
+    boolean hasMember(OldManager manager) {
+        return members.stream().anyMatch(manager::isOnHostOf);
+    }
+
     boolean reaches(String managerId) {
         return members.stream().anyMatch(member -> member.id().equals(managerId) && member.isReachable());
     }

@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.quarantine;
 
+import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import java.util.Set;
 
@@ -70,6 +71,11 @@ public record OldManager(String id, String host, Endpoint endpoint, Set<String> 
     /** Returns whether the manager may still have a Raft state of its own. */
     boolean isOutstanding() {
         return status != Status.MERGED && status != Status.LEFT;
+    }
+
+    /** Returns whether the member is this manager, or a new node at its address. */
+    boolean isOnHostOf(Manager member) {
+        return member.id().equals(id) || member.hasEndpoint(endpoint);
     }
 
     OldManager withStatus(Status newStatus) {

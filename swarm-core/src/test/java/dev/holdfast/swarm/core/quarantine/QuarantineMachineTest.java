@@ -183,6 +183,27 @@ class QuarantineMachineTest {
         assertThat(host.state.situation().differences()).contains("manager host4");
     }
 
+    @ParameterizedTest
+    @CsvSource({"12, host3", "23, host1"})
+    void countsDemotionInOldClusterAsChange(String remaining, String demoted) {
+        host.own.contents = Optional.of("web=1 db=2");
+        host.report("2", remaining).ledBy("2", "23");
+        assertThat(host.run(1).outcome()).isEqualTo("diverged");
+        assertThat(host.state.situation().differences()).contains("manager " + demoted);
+    }
+
+    @Test
+    void countsDemotionInForcedClusterAsChange() {
+        QuarantineFixture five = QuarantineFixture.forced("234", "5");
+        five.own.members = "15";
+        five.own.reachable = "15";
+        five.run(1);
+        five.own.members = "1";
+        five.report("2", "12345").ledBy("2", "234").contents = Optional.of("web=2 db=1");
+        assertThat(five.run(1).outcome()).isEqualTo("diverged");
+        assertThat(five.state.situation().differences()).contains("manager host5");
+    }
+
     @Test
     void leavesYieldToOperatorIfPolicyForbidsIt() {
         host.yieldObstacle = Optional.of("the policy is observe");
