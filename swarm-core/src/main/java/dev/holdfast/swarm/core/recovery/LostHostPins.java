@@ -51,13 +51,7 @@ final class LostHostPins {
                 .map(pin -> homes.redirect(pin, world))
                 .filter(pin -> !risk.spec().isDataAbandonedOn(pin.host()))
                 .filter(pin -> homes.isWaitingFor(pin, world)
-                        || (hasLostHost(risk, pin.host(), workload, world) && !isEntryPoint(risk, workload)));
-    }
-
-    private static boolean isEntryPoint(DataRisk risk, Workload workload) {
-        // The task map keeps neither the ports nor the claim to a VIP.
-        return workload.services().stream()
-                .anyMatch(service -> service.id().equals(risk.spec().id()) && PinCandidate.isEntryPoint(service));
+                        || (hasLostHost(risk, pin.host(), workload, world) && !PinCandidate.isEntryPoint(risk.spec().id(), workload)));
     }
 
     private static boolean hasLostHost(DataRisk risk, String host, Workload workload, World world) {

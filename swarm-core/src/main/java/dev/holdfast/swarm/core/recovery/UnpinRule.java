@@ -60,15 +60,15 @@ public final class UnpinRule implements Rule {
     /** Returns whether the service runs steadily where it belongs, on nodes that will stay in the Swarm. */
     private static boolean isSettled(TaskMap.Service service, String pinnedHost, World world) {
         TaskMap taskMap = world.persistentState().taskMap();
-        if (!taskMap.isRunning(service) || service.spec().updating()) {
+        if (!taskMap.isPlaced(service) || service.spec().updating()) {
             return false;
         }
         // An operator releases a pin by removing its constraint. The service may then run anywhere.
         boolean correctlyPlaced = service.spec().isPinReleased()
-                || service.runningOn().stream()
+                || service.placedOn().stream()
                         .allMatch(nodeId -> taskMap.hostOf(nodeId).equals(pinnedHost));
         return correctlyPlaced
-                && service.runningOn().stream()
+                && service.placedOn().stream()
                         .map(nodeId -> world.node(nodeId).orElse(null))
                         .allMatch(node -> node != null
                                 && willStayInSwarm(node, world)

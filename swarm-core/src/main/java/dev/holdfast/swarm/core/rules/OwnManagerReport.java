@@ -117,13 +117,13 @@ public final class OwnManagerReport {
     }
 
     /** Leaves out the services that clients depend on, which also move when a single host fails. */
-    private static Map<String, ManagerReport.Replicas> statefulServices(World world) {
+    public static Map<String, ManagerReport.Replicas> statefulServices(World world) {
         TaskMap taskMap = world.persistentState().taskMap();
         Set<String> readyNodes = world.docker().snapshot().orElseThrow().readyNodeIds();
         Map<String, ManagerReport.Replicas> stateful = new TreeMap<>();
         for (TaskMap.Service service : taskMap.services()) {
             SwarmService spec = service.spec();
-            if (spec.localData() && spec.replicas() > 0 && !PinCandidate.isEntryPoint(spec)) {
+            if (spec.localData() && spec.replicas() > 0 && !PinCandidate.isEntryPoint(spec.id(), world.workload().orElseThrow())) {
                 Set<String> hosts = service.runningOn().stream()
                         .filter(readyNodes::contains)
                         .map(taskMap::hostOf)

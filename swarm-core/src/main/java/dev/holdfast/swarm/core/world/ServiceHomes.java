@@ -61,7 +61,7 @@ public record ServiceHomes(Timestamp listedAt, Map<String, Home> homes) {
             return Optional.empty();
         }
         String lastHost = dataHosts.getFirst();
-        boolean stopped = !taskMap.isRunning(service);
+        boolean stopped = !taskMap.isPlaced(service);
         if (spec.isPinned()) {
             String host = spec.labels().getOrDefault(SwarmService.PIN_LABEL, lastHost);
             return Optional.of(new Home(host, listedAt, stopped || !host.equals(lastHost)));
@@ -111,7 +111,7 @@ public record ServiceHomes(Timestamp listedAt, Map<String, Home> homes) {
         }
         TaskMap taskMap = world.persistentState().taskMap();
         TaskMap.Service service = taskMap.findService(pin.service()).orElseThrow();
-        return !taskMap.isRunning(service)
+        return !taskMap.isPlaced(service)
                 || !taskMap.dataNodesOf(service).current().contains(pin.host());
     }
 }

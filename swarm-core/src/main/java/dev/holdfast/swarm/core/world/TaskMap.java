@@ -133,6 +133,11 @@ public record TaskMap(
             Optional<Set<String>> eligibleNodes,
             DataLocation dataLocation) {
 
+        /** Returns the nodes where a task ran, or else those where the next run of a periodic job waited. */
+        public Set<String> placedOn() {
+            return runningOn.isEmpty() ? waitingOn : runningOn;
+        }
+
         /** Returns whether the placement constraints allow the node. */
         public boolean isAllowedOn(String node) {
             return isAllowedEverywhere() || eligibleNodes.orElseThrow().contains(node);
@@ -191,6 +196,15 @@ public record TaskMap(
         return !service.runningOn().isEmpty()
                 && service.startingOn().isEmpty()
                 && service.runningOn().stream()
+                        .map(nodes::get)
+                        .allMatch(node -> node != null && node.downSince().isEmpty());
+    }
+
+    /** Like {@link #isRunning}, but also true for a periodic job whose next task waits on a node that is up. */
+    public boolean isPlaced(Service service) {
+        return !service.placedOn().isEmpty()
+                && service.startingOn().isEmpty()
+                && service.placedOn().stream()
                         .map(nodes::get)
                         .allMatch(node -> node != null && node.downSince().isEmpty());
     }

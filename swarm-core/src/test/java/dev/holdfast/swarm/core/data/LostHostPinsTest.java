@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.data;
 
+import dev.holdfast.swarm.core.rules.OwnManagerReport;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.core.NodeBuilder;
@@ -338,5 +339,34 @@ class LostHostPinsTest {
         swarm.localVolume = false;
         swarm.poll().advanceSeconds(16);
         assertThat(swarm.describePlan(Rules.UNPIN)).isEqualTo("unpin db on host3");
+    }
+
+    /** A job with a long restart delay hardly ever runs, but its next task waits on the host. */
+    @Test
+    void removesThePinOfAJobThatWaitsOnItsHostAgain() {
+        swarm.periodic = true;
+        swarm.poll();
+        loseHost3().applyPin().advanceSeconds(120);
+        assertThat(swarm.describePlan(Rules.UNPIN)).isEmpty();
+
+        swarm.nodes.set(2, NodeBuilder.manager(3));
+        swarm.managerReports(3, SwarmState.HAS_LEADER, LONG, Optional.of(Set.of()));
+        swarm.removeTasks()
+                .addTask("m3", TaskState.SHUTDOWN, TaskState.COMPLETE)
+                .addTask("m3", TaskState.READY, TaskState.WAITING)
+                .poll()
+                .advanceSeconds(16);
+        assertThat(swarm.describePlan(Rules.UNPIN)).isEqualTo("unpin db on host3");
+
+        swarm.redeploy().poll();
+        assertThat(plan()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"443, false", "5432, true"})
+    void comparesSidesOfAQuarantineOnlyByServicesThatWaitForTheirHost(int port, boolean isCompared) {
+        swarm.ports.add(new SwarmService.PublishedPort("tcp", port, /* ingress= */ true));
+        assertThat(OwnManagerReport.statefulServices(swarm.poll().builder.world()).containsKey("db"))
+                .isEqualTo(isCompared);
     }
 }
