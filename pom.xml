@@ -5,7 +5,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>dev.holdfast</groupId>
   <artifactId>holdfast</artifactId>
-  <version>0.9.0</version>
+  <version>1.0.0-rc.2</version>
   <packaging>pom</packaging>
   <name>Holdfast</name>
   <description>Node-local high availability for Docker Swarm hosts: VRRP failover and quorum recovery</description>

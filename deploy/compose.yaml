@@ -6,7 +6,7 @@
 #   sudo docker compose up -d                             on every host, after init or join
 services:
   holdfast:
-    image: holdfast:0.9.0
+    image: holdfast:1.0.0-rc.2
     build: ..
     container_name: holdfast
     environment:

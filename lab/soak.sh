@@ -381,11 +381,24 @@ soak_release() {
   (check_release) >"$log" 2>&1 || status=$?
   soak_note $status "complete release: $(tail -n 1 "$log")" "$log" "./dev soak release"
   [ $status -eq 0 ] || return 0
+  build_earlier_release 1.0.0-rc.1 116c3327 >>"$log" 2>&1
+  build_earlier_release 0.9.0 5b6422dee >>"$log" 2>&1
   find . -path '*/target/surefire-reports' -prune -exec rm -rf {} +
   soak_maven test -pl lab -am -Dgroups=release -Dholdfast.tests.left-out=fuzz -Dholdfast.engine.root="$engine_root" \
     >>"$log" 2>&1 || status=$?
   [[ $(count_tests) != 0\ passed* ]] || status=1
   soak_note $status "installations: $(count_tests)" "$log" "./dev soak release${1:+ --engine $1}"
+}
+
+# build_earlier_release VERSION COMMIT: builds the package from which UpgradeTest upgrades.
+build_earlier_release() {
+  local deb=$root/lab/target/releases/$1.deb source
+  [ ! -e "$deb" ] || return 0
+  source=$(mktemp -d)
+  git archive "$2" | tar -x -C "$source"
+  XZ_LEVEL=0 "$source/dev" deb
+  install -D -m 644 "$source"/agent/target/holdfast_*.deb "$deb"
+  rm -r "$source"
 }
 
 # soak_note STATUS DESCRIPTION [LOG COMMAND [FILE]]

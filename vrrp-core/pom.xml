@@ -6,7 +6,7 @@
   <parent>
     <groupId>dev.holdfast</groupId>
     <artifactId>holdfast</artifactId>
-    <version>0.9.0</version>
+    <version>1.0.0-rc.2</version>
   </parent>
   <artifactId>vrrp-core</artifactId>
   <name>Holdfast: VRRP protocol</name>

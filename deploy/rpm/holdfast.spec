@@ -26,15 +26,6 @@ failover also works without Docker.
 %install
 cp -a %{holdfast_root}/. %{buildroot}/
 
-%pre
-[ "$1" -gt 1 ] || exit 0
-/usr/lib/holdfast/lib/setup before-upgrade || :
-# rpm runs no scriptlet after a failed upgrade, which would leave the agent stopped. This transient unit waits for
-# rpm to exit, and starts the agent if the upgrade has not done so.
-ran=/run/holdfast.ran
-[ ! -e $ran ] || systemd-run --quiet --collect --description='Start Holdfast again if its upgrade fails' /bin/sh -c \
-  "while [ -e $ran ] && [ -d /proc/$PPID ]; do sleep 0.1; done; if [ -e $ran ]; then rm $ran; systemctl start holdfast.service; fi" || :
-
 %post
 if [ "$1" -eq 1 ]; then
   systemctl --quiet enable holdfast.service || :

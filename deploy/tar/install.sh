@@ -64,11 +64,7 @@ done
 # Finish even if the terminal goes away, because the handover ends any SSH session to the VIP.
 trap '' HUP INT PIPE
 step=after-install
-if [ -x "$home/lib/setup" ]; then
-  step=after-upgrade
-  systemctl daemon-reload || true
-  "$home/lib/setup" before-upgrade
-fi
+[ ! -x "$home/lib/setup" ] || step=after-upgrade
 rm -rf "$home"
 mv "$home.new" "$home"
 ! command -v restorecon >/dev/null || restorecon -R "$home" 9>&-

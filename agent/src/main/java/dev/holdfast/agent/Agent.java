@@ -1,5 +1,7 @@
 package dev.holdfast.agent;
 
+import dev.holdfast.swarm.host.StateDirectory;
+import dev.holdfast.agent.runtime.StateMigration;
 import static dev.holdfast.agent.failover.vrrp.VrrpEngineApi.await;
 
 import dev.holdfast.agent.api.control.ControlServer;
@@ -266,6 +268,7 @@ public final class Agent {
         }
         try {
             stateLock = DirectoryLock.acquire(stateDir, "state-dir", "state.lock");
+            StateMigration.run(StateDirectory.in(stateDir));
         } catch (DirectoryLock.AlreadyLockedException e) {
             throw new IOException(
                     e.getMessage()

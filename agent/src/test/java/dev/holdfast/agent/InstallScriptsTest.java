@@ -18,20 +18,16 @@ import org.junit.jupiter.api.io.TempDir;
  * <p>The stubs keep their state in files under that root:
  * <ul>
  * <li>{@code service}: "old" or "new" for the running version, or else "stopped", "failed" or "activating"
- * <li>{@code backup}: if it exists, a handover succeeds, and its content is added to the agent's state file
  * <li>{@code crashes}: if it exists, its content becomes the service's state after a restart
- * <li>{@code docker}: the state of Docker's unit
  * <li>{@code output}: the output of the last script
  * </ul>
  *
- * <p>Each test starts with the old version running as MASTER, a valid configuration (the word "good"), and no other
- * host to take over. The unpacked tarball is in {@code tar}. The scripts keep the VIP available: they stop the old
- * agent early only if it is no longer MASTER, and replace a running agent only if the new version accepts the
- * configuration.
+ * <p>Each test starts with the old version running, and a valid configuration (the word "good"). The unpacked tarball is
+ * in {@code tar}. The scripts replace a running agent only if the new version accepts the configuration.
  */
 class InstallScriptsTest {
     private static final String SETUP = "usr/lib/holdfast/lib/setup";
-    private static final String UPGRADE = SETUP + " before-upgrade && " + SETUP + " after-upgrade";
+    private static final String UPGRADE = SETUP + " after-upgrade";
 
     @TempDir
     private Path root;
@@ -41,19 +37,17 @@ class InstallScriptsTest {
         String agent = """
                 case $1 in
                   check) grep -q good "$ROOT/etc/holdfast/holdfast.conf" ;;
-                  handover) test -e "$ROOT/backup" && { echo "VI_1 BACKUP 100"; cat "$ROOT/backup"; } >"$ROOT/run/holdfast/state" ;;
                 esac
                 """;
         String systemctl = """
                 cd "$ROOT"
                 case $* in
-                  *docker*) cat docker 2>/dev/null ;;
                   is-active*) sed s/stopped/inactive/ service ;;
                   *is-active*) grep -qE 'old|new' service ;;
                   *is-failed*) grep -q failed service ;;
                   stop*) printf stopped >service ;;
-                  reload*) usr/bin/holdfast check ;;
-                  restart*) if usr/bin/holdfast check; then cat crashes || printf new; else printf failed; fi >service 2>/dev/null ;;
+                  reload*) SERVICE=yes usr/bin/holdfast check ;;
+                  restart*) if SERVICE=yes usr/bin/holdfast check; then cat crashes || printf new; else printf failed; fi >service 2>/dev/null ;;
                 esac
                 """;
         for (String tree : new String[] {"", "tar/"}) {
@@ -70,13 +64,12 @@ class InstallScriptsTest {
         write("bin/rpm", "false");
         write("bin/dpkg-query", "false");
         write("run/systemd/system/unit", "");
-        write("run/holdfast/state", "VI_1 MASTER 100");
         write("etc/holdfast/holdfast.conf", "good");
         write("service", "old");
     }
 
     @Test
-    void keepsLastMasterRunningIfNewVersionRejectsConfiguration() throws Exception {
+    void keepsAgentRunningIfNewVersionRejectsConfiguration() throws Exception {
         write("etc/holdfast/holdfast.conf", "bad");
         assertThat(run(UPGRADE)).isEqualTo("old");
         write("etc/holdfast/holdfast.conf", "good");
@@ -85,7 +78,7 @@ class InstallScriptsTest {
 
     @Test
     void reportsFailedStartAndRetriesOnNextUpgrade() throws Exception {
-        letAnotherHostTakeOver();
+        write("service", "failed");
         write("etc/holdfast/holdfast.conf", "bad");
         assertThat(run(UPGRADE)).isEqualTo("failed");
         assertThat(root.resolve("output")).content().contains("is not running", "cannot use");
@@ -108,11 +101,9 @@ class InstallScriptsTest {
 
     @Test
     void keepsVipIfPolicyRcForbidsRestart() throws Exception {
-        letAnotherHostTakeOver();
         // On Debian, exit status 101 of this script forbids packages to start or stop services.
         write("usr/sbin/policy-rc.d", "exit 101");
         assertThat(run(UPGRADE)).isEqualTo("old");
-        assertThat(root.resolve("run/holdfast/state")).content().contains("MASTER");
         assertThat(root.resolve("output")).content().contains("policy-rc.d", "sudo systemctl restart holdfast");
     }
 
@@ -121,21 +112,6 @@ class InstallScriptsTest {
         // If the policy forbids an action, Debian's wrapper for systemctl succeeds without doing anything.
         write("bin/deb-systemd-invoke", "true");
         assertThat(run(SETUP + " before-remove")).isEqualTo("stopped");
-    }
-
-    @Test
-    void reportsThatUpgradeWaitsForDocker() throws Exception {
-        run(UPGRADE);
-        assertThat(root.resolve("output")).content().doesNotContain("Docker");
-        write("docker", "activating");
-        run(UPGRADE);
-        assertThat(root.resolve("output")).content().contains("Waiting for Docker to start");
-    }
-
-    @Test
-    void replacesOldAgentWhenUpgradeResumesAfterReboot() throws Exception {
-        // The reboot has started the old agent again, and has erased the marker that before-upgrade left in /run.
-        assertThat(run(SETUP + " after-upgrade")).isEqualTo("new");
     }
 
     @Test
@@ -154,15 +130,14 @@ class InstallScriptsTest {
     }
 
     @Test
-    void handsOverThroughSystemdRunIfSelinuxBlocksJava() throws Exception {
-        letAnotherHostTakeOver();
+    void checksThroughSystemdRunIfSelinuxBlocksJava() throws Exception {
         write("sys/fs/selinux/enforce", "1");
         // The agent works only under systemd-run. That stub skips its options, but rejects --pipe as the policy does.
         write("usr/bin/holdfast", "test \"$SERVICE\" && usr/lib/holdfast/bin/holdfast \"$@\"");
         write(
                 "bin/systemd-run",
                 "while [ \"${1#--}\" != \"$1\" ]; do [ $1 != --pipe ] || exit 1; shift; done; SERVICE=yes \"$@\"");
-        assertThat(run(SETUP + " before-upgrade")).isEqualTo("stopped");
+        assertThat(run(UPGRADE)).isEqualTo("new");
     }
 
     @Test
@@ -174,21 +149,7 @@ class InstallScriptsTest {
     }
 
     @Test
-    void doesNotStopAgentThatBecomesMasterDuringHandover() throws Exception {
-        // While VI_1 is handed over, another host hands VI_2 to this one.
-        write("backup", "VI_2 MASTER 90");
-        assertThat(run(SETUP + " before-upgrade")).isEqualTo("old");
-    }
-
-    @Test
-    void doesNotStopAgentWhoseRoleIsUnknown() throws Exception {
-        Files.delete(root.resolve("run/holdfast/state"));
-        assertThat(run(SETUP + " before-upgrade")).isEqualTo("old");
-    }
-
-    @Test
     void tarballKeepsAgentRunningIfCopyFails() throws Exception {
-        letAnotherHostTakeOver();
         write("tar/usr/share/page", "");
         write("usr/share", "not a directory");
         assertThat(run("tar/install.sh")).isEqualTo("old");
@@ -198,8 +159,8 @@ class InstallScriptsTest {
 
     @Test
     void tarballFinishesInstallingAfterSighup() throws Exception {
-        // The installed setup script sends SIGHUP to install.sh, as a dropped SSH session would.
-        write(SETUP, script("common/setup") + "kill -HUP $PPID\n");
+        // install.sh calls restorecon midway, and the stub sends it SIGHUP, as a dropped SSH session would.
+        write("bin/restorecon", "kill -HUP $PPID");
         assertThat(run("tar/install.sh")).isEqualTo("new");
     }
 
@@ -243,10 +204,6 @@ class InstallScriptsTest {
         run("tar/install.sh");
         assertThat(root.resolve("output")).content().contains("requires systemd");
         assertThat(root.resolve("usr/share/page")).doesNotExist();
-    }
-
-    private void letAnotherHostTakeOver() throws IOException {
-        write("backup", "");
     }
 
     /** Returns a script from {@code deploy}, with its absolute paths redirected to the temporary root. */

@@ -471,11 +471,13 @@ class DebianPackageTest {
         lab.awaitSoleOwner(b, Router.VIP, SOON);
         systemctl(debian, "start");
         debian.write("/etc/systemd/system/holdfast.service.d/path.conf", "[Service]\nReadWritePaths=/srv/vip\n");
+        String process = debian.property(UNIT, "MainPID");
 
         assertThat(debian.run("dpkg", "--install", "/" + first.getFileName())
                         .orThrow()
                         .err())
-                .contains("Before you upgrade another host");
+                .contains("the previous version keeps running");
+        assertThat(debian.property(UNIT, "MainPID")).isEqualTo(process);
     }
 
     @Test

@@ -210,7 +210,7 @@ class ReleaseTest {
     }
 
     @Test
-    void failedRpmUpgradeRestartsOldAgent(Lab lab) {
+    void failedRpmUpgradeLeavesOldAgentRunning(Lab lab) {
         serve(lab);
         Debian host = Debian.boot(lab.host("a"), lab, DebianRoot.of("bookworm", "dnf", "rpm"));
         Host other = lab.host("b");
@@ -228,8 +228,7 @@ class ReleaseTest {
                 .contains("unpacking of archive failed");
 
         lab.awaitSoleOwner(host.host(), Router.VIP, SOON);
-        assertThat(on(host, "journalctl --unit holdfast"))
-                .containsSubsequence("Holdfast has stopped", "Starting holdfast ");
+        assertThat(on(host, "journalctl --unit holdfast")).doesNotContain("Holdfast has stopped");
     }
 
     @Test

@@ -1,5 +1,7 @@
 package dev.holdfast.agent.cluster;
 
+import dev.holdfast.swarm.core.config.RecoveryPolicy;
+import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.agent.cluster.peers.ClusterIdentity;
 import dev.holdfast.agent.cluster.peers.Membership;
 import dev.holdfast.agent.runtime.ControlException;
@@ -52,7 +54,7 @@ public final class ClusterSettings {
     public synchronized void apply(HoldfastConfig next) {
         config = next;
         Optional<String> earlierWarning = Optional.ofNullable(applied).flatMap(ClusterSettings::findPolicyWarning);
-        applied = EffectiveSettings.of(next, memberList());
+        applied = current();
         Optional<String> warning = findPolicyWarning(applied);
         if (!warning.equals(earlierWarning)) {
             warning.ifPresent(LOG::warn);
@@ -79,7 +81,7 @@ public final class ClusterSettings {
 
     /** Notifies the listener if a change of the member list has changed the effective settings. */
     public synchronized void refresh() {
-        if (applied != null && !applied.equals(EffectiveSettings.of(config, memberList()))) {
+        if (applied != null && !applied.equals(current())) {
             apply(config);
         }
     }
@@ -88,6 +90,32 @@ public final class ClusterSettings {
     public synchronized void stop() {
         membership.close();
         applied = null;
+    }
+
+    /** Holds the list's lock, so that settings which are being restored cannot look complete before they are. */
+    private EffectiveSettings current() {
+        synchronized (membership) {
+            return combine(memberList());
+        }
+    }
+
+    /** While the saved settings are unreliable, any policy may have been set, so the strictest one replaces the default. */
+    private EffectiveSettings combine(MemberList list) {
+        EffectiveSettings settings = EffectiveSettings.of(config, list);
+        boolean isChosen = list.setting(SettingKey.POLICY).isPresent()
+                || config.local().overridden().contains(SettingKey.POLICY);
+        boolean isCautious = isChosen && settings.swarm().heal().policy() != RecoveryPolicy.GUARDED;
+        if (findProblem().isEmpty() || isCautious) {
+            return settings;
+        }
+        return settings.with(SettingKey.POLICY, (isChosen ? RecoveryPolicy.MANUAL : RecoveryPolicy.OBSERVE).label());
+    }
+
+    /** Returns why this host cannot rely on the cluster's policy and witnesses, unless its own file sets both. */
+    public Optional<Finding> findProblem() {
+        boolean usesSharedSettings = config.peers().isEnabled()
+                && !config.local().overridden().containsAll(List.of(SettingKey.POLICY, SettingKey.WITNESSES));
+        return membership.findSettingsProblem().filter(_ -> usesSharedSettings);
     }
 
     private MemberList memberList() {
@@ -124,7 +152,7 @@ public final class ClusterSettings {
     public List<SettingStatus> values() {
         // This takes no lock, so that the status never waits for the disk.
         MemberList list = config.peers().isEnabled() ? membership.list() : MemberList.EMPTY;
-        EffectiveSettings effective = EffectiveSettings.of(config, list);
+        EffectiveSettings effective = combine(list);
         return SettingKey.KNOWN.stream()
                 .map(key -> {
                     String value = effective.value(key);

@@ -93,6 +93,19 @@ public interface StateDirectory {
     /** Returns the file's content, or empty if the file does not exist. */
     Optional<byte[]> read(String name) throws IOException;
 
+    /** Returns the last lines of a log, or all of them if it has an ordinary size. The first one may be incomplete. */
+    default byte[] readTail(String name) throws IOException {
+        return read(name).orElse(new byte[0]);
+    }
+
+    default boolean exists(String name) {
+        try {
+            return read(name).isPresent();
+        } catch (IOException _) {
+            return true;
+        }
+    }
+
     /** Replaces or creates a file. */
     void replace(String name, byte[] content) throws IOException;
 
@@ -223,7 +236,7 @@ public interface StateDirectory {
         return new OnDisk(directory);
     }
 
-    /** The implementation on a real file system. */
+    /** The implementation on a real file system. It changes nothing in a directory with a newer {@link StateFormat}. */
     record OnDisk(Path directory) implements StateDirectory {
 
         /**
@@ -239,12 +252,22 @@ public interface StateDirectory {
 
         private static final int BLOCK_BYTES = 4 << 10;
 
+        /** Rotation keeps the logs smaller than this. */
+        private static final int MAX_LOG_BYTES = 4 << 20;
+
         /** With less space than this, the disk or the reserve counts as exhausted. */
         private static final int MIN_USABLE_BYTES = 4 * BLOCK_BYTES;
 
+        private void prepareToWrite() throws IOException {
+            if (StateFormat.isNewer(this)) {
+                throw new IOException("a later version of Holdfast has written the state directory");
+            }
+            Files.createDirectories(directory);
+        }
+
         @Override
         public boolean reserveSpace(String name) throws IOException {
-            Files.createDirectories(directory);
+            prepareToWrite();
             if (!Files.isWritable(directory) || !Files.isWritable(privateFile(name))) {
                 throw new IOException("the directory or file is read-only");
             }
@@ -274,7 +297,7 @@ public interface StateDirectory {
             try {
                 write.run();
             } catch (IOException e) {
-                if (size(RESERVE_FILE) == 0) {
+                if (size(RESERVE_FILE) == 0 || StateFormat.isNewer(this)) {
                     throw e;
                 }
                 // Release only what this write needs, because the process that filled the disk would take the rest.
@@ -310,6 +333,17 @@ public interface StateDirectory {
             }
         }
 
+        @Override
+        public byte[] readTail(String name) throws IOException {
+            if (size(name) <= MAX_LOG_BYTES) {
+                return read(name).orElse(new byte[0]);
+            }
+            try (InputStream in = Files.newInputStream(directory.resolve(name))) {
+                in.skipNBytes(size(name) - MAX_LOG_BYTES);
+                return in.readNBytes(MAX_LOG_BYTES);
+            }
+        }
+
         /**
          * Returns the file's path. A missing file is created with access for its owner only, regardless of the umask.
          */
@@ -323,13 +357,13 @@ public interface StateDirectory {
 
         @Override
         public void replace(String name, byte[] content) throws IOException {
-            Files.createDirectories(directory);
+            prepareToWrite();
             AtomicFile.write(directory.resolve(name), content, AtomicFile.Mode.PRIVATE_DURABLE);
         }
 
         @Override
         public void append(String name, String line) throws IOException {
-            Files.createDirectories(directory);
+            prepareToWrite();
             Path file = privateFile(name);
             long size = size(name);
             try (RandomAccessFile old = new RandomAccessFile(file.toFile(), "rw")) {
@@ -354,6 +388,7 @@ public interface StateDirectory {
 
         @Override
         public void rename(String from, String to) throws IOException {
+            prepareToWrite();
             Files.move(
                     directory.resolve(from),
                     directory.resolve(to),
@@ -364,7 +399,10 @@ public interface StateDirectory {
 
         @Override
         public void delete(String name) throws IOException {
-            Files.deleteIfExists(directory.resolve(name));
+            if (exists(name)) {
+                prepareToWrite();
+                Files.deleteIfExists(directory.resolve(name));
+            }
         }
     }
 }

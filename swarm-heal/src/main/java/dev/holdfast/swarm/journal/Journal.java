@@ -282,8 +282,7 @@ public final class Journal {
     private String readText() throws IOException {
         StringBuilder text = new StringBuilder();
         for (String file : List.of(ROTATED_FILE, FILE)) {
-            byte[] content = stateDirectory.read(file).orElse(new byte[0]);
-            text.append(new String(content, StandardCharsets.UTF_8)).append('\n');
+            text.append(new String(stateDirectory.readTail(file), StandardCharsets.UTF_8)).append('\n');
         }
         return text.toString();
     }

@@ -1,5 +1,7 @@
 package dev.holdfast.agent.cluster.peers;
 
+import dev.holdfast.swarm.core.finding.Finding;
+import java.io.IOException;
 import dev.holdfast.agent.runtime.ControlException;
 import dev.holdfast.config.HoldfastConfig.PeersConfig;
 import dev.holdfast.peer.PeerRefusal;
@@ -43,10 +45,9 @@ import org.slf4j.LoggerFactory;
  * {@link #peerLists}, which are safe to read without it.
  */
 public final class Membership {
-    private static final String FILE = "members";
     private static final Logger LOG = LoggerFactory.getLogger(Membership.class);
 
-    private final Supplier<StateDirectory> stateDirectory;
+    private final MembersFile file;
     private final Supplier<SettingAuthority> authority;
 
     /** The list that each connected agent sent last. */
@@ -106,7 +107,7 @@ public final class Membership {
      * Creates an empty replica. The state directory is opened lazily, because an agent without a token never needs it.
      */
     public Membership(Supplier<StateDirectory> stateDirectory, Supplier<SettingAuthority> authority) {
-        this.stateDirectory = stateDirectory;
+        this.file = new MembersFile(stateDirectory);
         this.authority = authority;
     }
 
@@ -120,9 +121,10 @@ public final class Membership {
         listener = next;
     }
 
-    /** The content of the state file. */
-    record SavedState(
-            Set<String> tokenIds, Set<String> retiredTokenIds, Set<String> vips, MemberList list, MemberList trusted) {}
+    /** Returns why the policy and the witnesses in {@link #list} may not be the cluster's, or may not survive a restart. */
+    public Optional<Finding> findSettingsProblem() {
+        return file.findProblem();
+    }
 
     /**
      * Returns the part of the list that is valid for this cluster, and loads the list from disk on the first call.
@@ -134,10 +136,7 @@ public final class Membership {
      */
     public synchronized MemberList loadFor(ClusterIdentity cluster) {
         if (!loaded) {
-            SavedState state = stateDirectory
-                    .get()
-                    .tryLoad(FILE, SavedState.class)
-                    .orElse(new SavedState(Set.of(), Set.of(), Set.of(), MemberList.EMPTY, MemberList.EMPTY));
+            MembersFile.Content state = file.load();
             loaded = true;
             tokens = new TokenHistory(state.tokenIds(), /* accepted= */ Set.of(), state.retiredTokenIds());
             vips = state.vips();
@@ -227,7 +226,7 @@ public final class Membership {
 
     /** Returns the request that sends this replica to another agent. */
     synchronized PeerRequest.Members toSyncRequest() {
-        return new PeerRequest.Members(list, tokens.written());
+        return new PeerRequest.Members(list, tokens.written(), Optional.of(file.hasLostSettings()));
     }
 
     /** Updates this host's entry, and advances advertisement signing to the next stage if all members are ready. */
@@ -282,6 +281,14 @@ public final class Membership {
             }
         }
         return list();
+    }
+
+    /** Accepts that the settings are known again, after a {@link #merge} with a replica that has not lost them. */
+    synchronized void restoreSettingsFrom(MemberList completeList) {
+        if (file.hasLostSettings() && fileUpToDate && authority.get().hasAllItNeeds(completeList, list)) {
+            file.markSettingsRestored();
+            listener.accept(new Change(list, list, /* shouldAnnounce= */ false, runningAgents()));
+        }
     }
 
     /** Adds a host that runs {@code holdfast join}. */
@@ -421,20 +428,37 @@ public final class Membership {
         requireChanged(!list().allows(address));
     }
 
-    /** Changes a setting on all members. */
+    /** Changes a setting on all members. If the new value cannot be saved, nothing changes. */
     public synchronized void set(SettingKey key, String value) throws ControlException {
         authority.get().requireMayChange(key);
         long now = System.currentTimeMillis();
+        MemberList trustedBefore = trustedSettings;
         if (key.isManagerOnly()) {
             trustedSettings = trustedSettings.set(key, value, network.localName(), now);
-            fileUpToDate = false;
         }
-        store(list().set(key, value, network.localName(), now));
+        MemberList next = verifySettings(list().set(key, value, network.localName(), now));
+        try {
+            if (closed) {
+                throw new IOException("the agent is stopping");
+            }
+            file.save(toContent(next));
+        } catch (IOException e) {
+            trustedSettings = trustedBefore;
+            throw new ControlException("not-saved: the setting was not changed, because " + file.path()
+                    + " cannot be written: " + StateDirectory.describeError(e));
+        }
+        if (key == SettingKey.POLICY && file.hasLostSettings()) {
+            file.markSettingsRestored();
+        }
+        publish(next, /* shouldAnnounce= */ true);
         requireChanged(list().setting(key).orElseThrow().value().equals(value));
     }
 
     /** Sets a default value. Its timestamp is 0, so every {@link #set} on any host overrides it. */
     synchronized void setIfAbsent(SettingKey key, String value) {
+        if (key.isManagerOnly() && file.hasLostSettings()) {
+            return;
+        }
         if (key.isManagerOnly() && trustedSettings.setting(key).isEmpty()) {
             trustedSettings = trustedSettings.set(key, value, network.localName(), 0);
             fileUpToDate = false;
@@ -468,16 +492,22 @@ public final class Membership {
 
     /** Saves and publishes a list. If saving fails the list is still used, because VRRP advertisements depend on it. */
     private void store(MemberList candidate, boolean shouldAnnounce) {
-        MemberList before = list();
         MemberList trustedBefore = trustedSettings;
         MemberList next = verifySettings(candidate);
-        if (closed || (fileUpToDate && next.equals(before) && trustedSettings.equals(trustedBefore))) {
+        if (closed || (fileUpToDate && next.equals(list) && trustedSettings.equals(trustedBefore))) {
             return;
         }
+        fileUpToDate = file.trySave(toContent(next));
+        publish(next, shouldAnnounce);
+    }
+
+    private MembersFile.Content toContent(MemberList next) {
+        return new MembersFile.Content(tokens.written(), tokens.retired(), vips, next, trustedSettings);
+    }
+
+    private void publish(MemberList next, boolean shouldAnnounce) {
+        MemberList before = list;
         logChanges(before, next);
-        fileUpToDate = stateDirectory
-                .get()
-                .trySave(FILE, new SavedState(tokens.written(), tokens.retired(), vips, next, trustedSettings));
         list = next;
         listener.accept(new Change(before, next, shouldAnnounce, runningAgents()));
     }

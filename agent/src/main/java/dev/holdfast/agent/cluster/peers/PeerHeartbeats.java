@@ -87,8 +87,8 @@ final class PeerHeartbeats {
     private void exchangeMemberLists(String name) {
         try {
             PeerReply reply = peers.ask(name, membership.toSyncRequest(), REPORT_TIMEOUT);
-            if (reply instanceof PeerReply.Members(MemberList remoteList, Set<String> tokenIds)) {
-                inbox.merge(name, remoteList, tokenIds);
+            if (reply instanceof PeerReply.Members remote) {
+                inbox.merge(name, remote.members(), remote.tokenIds(), remote.hasLostSettings());
             }
         } finally {
             syncing.remove(name);

@@ -1,5 +1,6 @@
 package dev.holdfast.agent.cluster.peers;
 
+import java.util.Optional;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.peer.PeerLimits;
 import dev.holdfast.peer.PeerRefusal;
@@ -99,10 +100,10 @@ final class PeerInbox {
                 reports.recordBackInService(from);
                 yield ACKNOWLEDGED;
             }
-            case PeerRequest.Members(MemberList remoteList, Set<String> tokenIds) -> {
-                merge(from, remoteList, tokenIds);
+            case PeerRequest.Members remote -> {
+                merge(from, remote.members(), remote.tokenIds(), remote.hasLostSettings());
                 PeerRequest.Members merged = membership.toSyncRequest();
-                yield new PeerReply.Members(merged.members(), merged.tokenIds());
+                yield new PeerReply.Members(merged.members(), merged.tokenIds(), merged.hasLostSettings());
             }
             case PeerRequest.Settings _ -> sharedSettings();
             case PeerRequest.Join join -> {
@@ -154,7 +155,7 @@ final class PeerInbox {
      *
      * @param tokenIds hashes of the cluster tokens under which the list was written; see {@link PeerRequest.Members}
      */
-    void merge(String from, MemberList remoteList, Set<String> tokenIds) {
+    void merge(String from, MemberList remoteList, Set<String> tokenIds, Optional<Boolean> hasLostSettings) {
         for (ClusterSetting rejected : membership.findUnprovenChanges(from, remoteList)) {
             PeerRefusal reason = PeerRefusal.NO_MANAGER_PROOF;
             counters.increment(reason);
@@ -167,6 +168,9 @@ final class PeerInbox {
         }
         MemberList before = membership.list();
         MemberList after = membership.merge(from, remoteList, tokenIds);
+        if (!hasLostSettings.orElse(false)) {
+            membership.restoreSettingsFrom(remoteList);
+        }
         if (!after.equals(before)) {
             startNextRound.run();
         }

@@ -94,6 +94,15 @@ public record SettingAuthority(Role role, Optional<JoinTokens> tokens, List<Stri
                 setting -> accepts(setting) && (listens || !setting.key().isManagerOnly()));
     }
 
+    /** Returns whether this host has verified and merged each offered manager-only setting, or has no use for them. */
+    boolean hasAllItNeeds(MemberList offered, MemberList merged) {
+        return role == Role.WORKER
+                || role == Role.AUTOLOCKED_MANAGER
+                || offered.settings().stream()
+                        .filter(setting -> setting.key().isManagerOnly())
+                        .allMatch(setting -> tokens.isPresent() && accepts(setting) && merged.setting(setting.key()).isPresent());
+    }
+
     /** Returns whether this host may use a setting that came from another host. */
     boolean accepts(ClusterSetting setting) {
         if (!setting.key().isManagerOnly()) {

@@ -1,5 +1,6 @@
 package dev.holdfast.agent.monitoring.history;
 
+import dev.holdfast.agent.monitoring.problems.Problem;
 import dev.holdfast.agent.monitoring.history.DeliveryReceipt.Alert;
 import java.time.Duration;
 import java.util.HashMap;
@@ -64,8 +65,11 @@ public record AlertHistory(
             if (entry.event().receipt().isPresent() && entry.event().key().equals(receiver)) {
                 DeliveryReceipt receipt = entry.event().receipt().get();
                 for (Alert alert : receipt.firing()) {
-                    open.put(alert.id(), alert);
-                    positions.put(alert.id(), position);
+                    // This version cannot tell whether a problem that only another version knows has ended.
+                    if (Problem.hasKnownCode(alert.key())) {
+                        open.put(alert.id(), alert);
+                        positions.put(alert.id(), position);
+                    }
                 }
                 for (String id : receipt.resolved()) {
                     open.remove(id);

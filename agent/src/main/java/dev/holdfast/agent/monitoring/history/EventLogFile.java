@@ -43,10 +43,12 @@ final class EventLogFile {
     /** Reads the stored entries, skipping lines that cannot be parsed. */
     List<LogEntry> load() {
         try {
-            String text = new String(stateFiles.read(NAME).orElse(new byte[0]), StandardCharsets.UTF_8);
-            lineCount = text.lines().count();
-            saved = text.lines()
-                    .limit(MAX_LINES)
+            byte[] tail = stateFiles.readTail(NAME);
+            List<String> lines = new String(tail, StandardCharsets.UTF_8).lines().toList();
+            // A file that was too large to be read completely is compacted by the next save.
+            lineCount = tail.length < stateFiles.size(NAME) ? MAX_LINES + 1 : lines.size();
+            saved = lines.stream()
+                    .skip(Math.max(0, lines.size() - MAX_LINES))
                     .flatMap(line -> parse(line).stream())
                     .toList();
         } catch (IOException e) {

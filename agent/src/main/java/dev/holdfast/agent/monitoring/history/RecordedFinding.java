@@ -1,5 +1,6 @@
 package dev.holdfast.agent.monitoring.history;
 
+import dev.holdfast.agent.monitoring.problems.Problem;
 import dev.holdfast.agent.runtime.text.Printable;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
@@ -44,6 +45,9 @@ record RecordedFinding(String code, String subject, Map<String, Object> values, 
                 .withValues(values)
                 .withOutage(outage)
                 .withoutRemedy();
+        if (!Problem.hasKnownCode(code)) {
+            finding = finding.with("title", "Another version of Holdfast reported " + code + " for " + subject);
+        }
         return host.map(finding::asLocal).orElse(finding);
     }
 

@@ -1,5 +1,6 @@
 package dev.holdfast.agent.monitoring.history;
 
+import dev.holdfast.agent.monitoring.problems.Problem;
 import dev.holdfast.agent.monitoring.problems.Problems;
 import dev.holdfast.agent.monitoring.problems.Transition;
 import dev.holdfast.agent.monitoring.status.Presence;
@@ -183,7 +184,9 @@ final class Timeline {
     List<Finding> problemsToResume(String host, String runId, long time) {
         return openProblems.values().stream()
                 .filter(open -> open.observers().contains(host) && resumesProblems(host, runId, time))
-                .flatMap(open -> open.start().event().finding().map(RecordedFinding::toFinding).stream())
+                .flatMap(open -> open.start().event().finding().stream())
+                .filter(recorded -> Problem.hasKnownCode(recorded.code()))
+                .map(RecordedFinding::toFinding)
                 .toList();
     }
 

@@ -64,6 +64,11 @@ public record Problem(
         return isOutage(id) ? id.substring(OUTAGE_PREFIX.length()) : id;
     }
 
+    /** Returns whether this version of Holdfast has the finding code with which the {@link #key} begins. */
+    public static boolean hasKnownCode(String key) {
+        return key.startsWith(findingOf(key).code().label());
+    }
+
     /** Returns a finding without values that has the given {@link #key}. */
     public static Finding findingOf(String key) {
         String[] codeAndSubject = key.split("/", 2);

@@ -73,10 +73,10 @@ public record AgentSnapshot(
      * @param warnings the warnings that {@code holdfast check} prints for the file
      * @param reloadError the location of the first error in the file on disk, or the file that the latest reload has
      *     rejected
-     * @param container what is wrong with the way the agent's container was started
+     * @param findings what is wrong with the saved settings, or with the way the agent's container was started
      */
     public record Configuration(
-            String file, List<ConfigWarning> warnings, Optional<String> reloadError, List<Finding> container) {
+            String file, List<ConfigWarning> warnings, Optional<String> reloadError, List<Finding> findings) {
         public Configuration(String file, List<ConfigWarning> warnings, Optional<String> reloadError) {
             this(file, warnings, reloadError, List.of());
         }

@@ -244,7 +244,7 @@ public final class HostFindings {
                 .reloadError()
                 .ifPresent(position -> problems.add(Finding.of(FindingCode.CONFIGURATION_REJECTED, configuration.file())
                         .with("position", position)));
-        problems.addAll(configuration.container());
+        problems.addAll(configuration.findings());
         configuration
                 .warnings()
                 .forEach(warning -> ofWarning(warning, configuration.file()).ifPresent(problems::add));

@@ -1,5 +1,6 @@
 package dev.holdfast.agent.monitoring.views;
 
+import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.agent.cluster.ClusterSettings;
 import dev.holdfast.agent.cluster.Maintenance;
 import dev.holdfast.agent.cluster.PeerChannelWiring;
@@ -79,8 +80,10 @@ public record AgentSnapshots(
     }
 
     private AgentSnapshot.Configuration configuration() {
+        List<Finding> findings = new ArrayList<>(container.findings());
+        settings.findProblem().ifPresent(problem -> findings.add(problem.asLocal(config.get().node())));
         return new AgentSnapshot.Configuration(
-                config.file().toString(), config.warnings(), config.errorLocation(), container.findings());
+                config.file().toString(), config.warnings(), config.errorLocation(), findings);
     }
 
     /** Returns the hosts whose absence is planned, for example because they are in maintenance mode. */

@@ -79,7 +79,7 @@ class NewerVersionTest {
                 document("history.json", ControlCommands.HistoryResponse.class),
                 document("history.jsonl", Class.forName(history + "LogEntry")),
                 document("history-sync.json", Class.forName(history + "EventLog$SyncMessage")),
-                stateFile(AGENT.resolve("members"), Membership.SavedState.class),
+                stateFile(AGENT.resolve("members"), MembersFile.Content.class),
                 stateFile(SWARM_HEAL.resolve("memory.json"), PersistentState.class),
                 stateFile(SWARM_HEAL.resolve("memory-initial.json"), PersistentState.class),
                 stateFile(SWARM_HEAL.resolve("join-tokens"), JoinTokens.class),

@@ -53,7 +53,7 @@ class EventLogFormatTest {
 
         assertThat(JsonCodec.read(JsonCodec.write(event), LocalEvent.class)).isEqualTo(event);
         assertThat(event.describe().map(Description::text))
-                .hasValue("A newer version of Holdfast reports a problem with sda.");
+                .hasValue("Another version of Holdfast reported disk-on-fire for sda.");
     }
 
     @Test

@@ -1079,6 +1079,23 @@ public enum FindingCode implements LabeledEnum {
             step: Remove {key} from the file on {hosts|and}, and run sudo holdfast reload there. The value from holdfast set then applies to all hosts.
             """),
 
+    /** The saved policy and witnesses are damaged, could not be saved, or have a newer format. */
+    SETTINGS_UNRELIABLE(error().scope(Scope.HOST), """
+            title: {host} has lost the cluster's settings, and will not recover the Swarm by itself
+            detail: Its saved settings were damaged, and were kept as {file}. It restores them as soon as it reaches a host that has them.
+            step: If no other host has them, set the witnesses and the alert URL again, and then run sudo holdfast set policy POLICY on a manager.
+
+            when saveError:
+            title: {host} cannot save the cluster's settings, and will not recover the Swarm by itself
+            detail: Writing {file} failed: {saveError}.
+            step: Free some disk space on {host}, or make the state directory writable.
+
+            when newerDirectory:
+            title: A later version of Holdfast has written the state on {host}, so self-healing is off there
+            detail: This version leaves {newerDirectory} unchanged.
+            step: Install the later version on {host} again.
+            """),
+
     /** Holdfast cannot run in its container, which lacks a required option or is a Swarm task. */
     CONTAINER_MISCONFIGURED(error().scope(Scope.HOST), """
             title: The container lacks --network host

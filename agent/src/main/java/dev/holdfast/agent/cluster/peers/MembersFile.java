@@ -1,0 +1,139 @@
+package dev.holdfast.agent.cluster.peers;
+
+import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.swarm.core.finding.FindingCode;
+import dev.holdfast.swarm.core.peer.ClusterSetting;
+import dev.holdfast.swarm.core.peer.MemberList;
+import dev.holdfast.swarm.host.StateDirectory;
+import dev.holdfast.swarm.host.StateFormat;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The file in which {@link Membership} saves the members and the cluster-wide settings. It cannot be rebuilt without
+ * the other hosts, so a damaged file is never overwritten. It is renamed to {@value #DAMAGED}, and the settings count as
+ * lost for as long as that file exists. The lock of {@link Membership} guards all changes.
+ */
+final class MembersFile {
+    private static final Logger LOG = LoggerFactory.getLogger(MembersFile.class);
+    private static final String NAME = "members";
+    private static final String DAMAGED = NAME + ".damaged";
+
+    /** The name of the damaged file once the settings are known again. */
+    private static final String REPLACED = NAME + ".old";
+
+    /** How much of the disk's reserve a write may use, which is enough for a full list. */
+    private static final int MAX_BYTES = 64 << 10;
+
+    /** The content of the file. */
+    record Content(
+            Set<String> tokenIds, Set<String> retiredTokenIds, Set<String> vips, MemberList list, MemberList trusted) {
+        static final Content EMPTY = new Content(Set.of(), Set.of(), Set.of(), MemberList.EMPTY, MemberList.EMPTY);
+
+        /** Returns the values that decide whether this host may force a new cluster. */
+        private List<String> safetySettings() {
+            return list.settings().stream()
+                    .filter(setting -> setting.key().isManagerOnly())
+                    .map(ClusterSetting::value)
+                    .toList();
+        }
+    }
+
+    private final Supplier<StateDirectory> directory;
+    private Content saved = Content.EMPTY;
+    private boolean mustSetAside;
+    private boolean failing;
+    private volatile boolean hasNewerFormat;
+    private volatile boolean hasLostSettings;
+
+    /** Why the policy or the witnesses in use are not the ones on disk. */
+    private volatile Optional<String> saveError = Optional.empty();
+
+    MembersFile(Supplier<StateDirectory> directory) {
+        this.directory = directory;
+    }
+
+    Content load() {
+        hasNewerFormat = StateFormat.isNewer(directory.get());
+        try {
+            saved = directory.get().load(NAME, Content.class).orElse(Content.EMPTY);
+        } catch (IOException e) {
+            LOG.error("Cannot read the cluster's settings: {}", StateDirectory.describeError(e));
+            mustSetAside = true;
+        }
+        hasLostSettings = mustSetAside || directory.get().exists(DAMAGED);
+        return saved;
+    }
+
+    /** Saves the content, or else leaves the file as it was. */
+    void save(Content content) throws IOException {
+        if (mustSetAside) {
+            directory.get().rename(NAME, DAMAGED);
+            mustSetAside = false;
+        }
+        // Members come and go all the time, so only a changed setting is worth a part of the reserve.
+        if (content.list().settings().equals(saved.list().settings())) {
+            directory.get().save(NAME, content);
+        } else {
+            directory.get().writeUsingReserve(MAX_BYTES, () -> directory.get().save(NAME, content));
+        }
+        saved = content;
+        saveError = Optional.empty();
+        failing = false;
+    }
+
+    /** Saves content that is used even if that fails, and returns whether it is on disk. */
+    boolean trySave(Content content) {
+        try {
+            save(content);
+            return true;
+        } catch (IOException e) {
+            String error = StateDirectory.describeError(e);
+            saveError = Optional.of(error).filter(_ -> !content.safetySettings().equals(saved.safetySettings()));
+            if (!failing) {
+                LOG.warn("Cannot save {}: {}", path(), error);
+            }
+            failing = true;
+            return false;
+        }
+    }
+
+    String path() {
+        return directory.get().pathOf(NAME);
+    }
+
+    boolean hasLostSettings() {
+        return hasLostSettings;
+    }
+
+    /** Records that the saved settings are complete again. If that fails, they still count as lost. */
+    void markSettingsRestored() {
+        try {
+            if (directory.get().exists(DAMAGED)) {
+                directory.get().rename(DAMAGED, REPLACED);
+            }
+            hasLostSettings = false;
+            LOG.info("The cluster's settings are known again. The damaged file was kept as {}", REPLACED);
+        } catch (IOException e) {
+            LOG.warn("Cannot rename {}: {}", directory.get().pathOf(DAMAGED), StateDirectory.describeError(e));
+        }
+    }
+
+    /** Returns why this host cannot rely on the policy and the witnesses. It does no I/O and needs no lock. */
+    Optional<Finding> findProblem() {
+        Finding finding = Finding.of(FindingCode.SETTINGS_UNRELIABLE, NAME);
+        if (hasNewerFormat) {
+            return Optional.of(finding.with("newerDirectory", directory.get().pathOf("")));
+        }
+        if (saveError.isPresent()) {
+            return Optional.of(finding.with("file", path()).with("saveError", saveError));
+        }
+        return Optional.of(finding.with("file", directory.get().pathOf(DAMAGED)))
+                .filter(_ -> hasLostSettings);
+    }
+}

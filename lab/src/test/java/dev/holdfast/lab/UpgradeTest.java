@@ -1,0 +1,230 @@
+package dev.holdfast.lab;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Function;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * Upgrades a running cluster from the package of an earlier release, one host at a time. {@code ./dev soak release}
+ * builds those packages. A copy of the first host's old state directory is left beside each of them, from which the
+ * fixtures of {@code StateMigrationTest} were taken.
+ */
+@EndToEnd
+@Tag("soak")
+@Tag("release")
+class UpgradeTest {
+    private static final Duration LIMIT = Duration.ofMinutes(5);
+    private static final Path RELEASES = Path.of("target/releases");
+    private static final String STATE = "/var/lib/holdfast";
+    private static final String CONFIG = "/etc/holdfast/holdfast.conf";
+    private static final String WITNESSES = "gateway,tcp:" + Lab.GATEWAY + ":8000";
+
+    /** Longer than an agent waits before it resolves an alert whose problem it does not see. */
+    private static final Duration RESOLVE_TIME = Duration.ofSeconds(100);
+
+    private final List<AlertReceiver.Message> messages = new CopyOnWriteArrayList<>();
+    private final List<Debian> hosts = new ArrayList<>();
+
+    @ParameterizedTest
+    @ValueSource(strings = {"1.0.0-rc.1", "0.9.0"})
+    void keepsSettingsHistoryJournalPinsAndAlerts(String release, Lab lab) throws IOException {
+        SwarmCluster swarm = SwarmCluster.empty(lab, List.of("m1", "m2", "m3"), List.of());
+        Dockerd manager = swarm.managers().getFirst();
+        setUpOldCluster(swarm, RELEASES.resolve(release + ".deb"));
+        pinDatabaseAndLoseItsHost(swarm);
+        Swarm.createService(manager, "broken", List.of("--constraint=node.labels.ssd==yes"), "sleep", "9999");
+        Await.until("the alert about the service", LIMIT, () -> countAlerts(AlertReceiver.Message::firing) > 0);
+        Debian first = hosts.getFirst();
+        Command.run(
+                        "cp",
+                        "-rT",
+                        first.host().directory().resolve("debian/upper" + STATE).toString(),
+                        RELEASES.resolve(release).toString())
+                .orThrow();
+        String settings = settingsOf(first);
+        assertThat(settings).contains("manual", WITNESSES, AlertReceiver.URL);
+        JsonNode placement = manager.get("/services/db").at("/Spec/TaskTemplate/Placement");
+        List<String> history = historyOf(first);
+        List<String> journals = hosts.stream().map(UpgradeTest::operationsOf).toList();
+        messages.clear();
+
+        Path current = DebianPackageTest.build(AgentProcess.version(), lab.directory());
+        for (Debian host : hosts.reversed()) {
+            install(host, current);
+            Await.until("the new agent on " + host.host(), LIMIT, () -> isConnected(host));
+            SwarmTrial.pass(Duration.ofSeconds(20));
+            for (Debian each : hosts) {
+                assertThat(settingsOf(each)).as("after the upgrade of %s", host.host()).isEqualTo(settings);
+            }
+            assertThat(lab.ownersOf(Router.VIP)).hasSize(1);
+            assertThat(on(host, "journalctl --unit holdfast")).doesNotContain("cannot read saved state");
+            if (release.equals("0.9.0")) {
+                assertThat(on(host, "holdfast status --json")).doesNotContain("agent-incompatible");
+                assertThat(on(first, "holdfast status --json")).doesNotContain("agent-incompatible");
+            }
+        }
+
+        SwarmTrial.pass(RESOLVE_TIME);
+        assertThat(countAlerts(AlertReceiver.Message::firing)).isZero();
+        assertThat(countAlerts(AlertReceiver.Message::resolved)).isZero();
+        assertThat(historyOf(first)).containsAll(history);
+        assertThat(hosts).zipSatisfy(journals, (host, old) -> assertThat(operationsOf(host)).startsWith(old));
+        assertThat(manager.get("/services/db").at("/Spec/TaskTemplate/Placement")).isEqualTo(placement);
+        manager.docker("node", "update", "--label-add=ssd=yes", "m1");
+        Await.until("the old alert to be resolved", LIMIT, () -> countAlerts(AlertReceiver.Message::resolved) > 0);
+        System.out.println("Notifications since the upgrade from " + release + " began: "
+                + messages.stream().map(AlertReceiver.Message::title).toList());
+
+        assertDamagedFilesNeverLoosenPolicy(settings);
+    }
+
+    /** The old package stops the agent before the new one can do anything. */
+    @ParameterizedTest
+    @ValueSource(strings = "holdfast.http.keepalived-metrics = true")
+    void leavesOldBackupRunningIfItsFileHasARemovedKey(String removed, Lab lab) throws IOException {
+        Debian backup = Debian.boot(lab.host("a"), lab, DebianRoot.of("trixie"));
+        Host master = lab.host("b");
+        AgentProcess.start(master, Router.of(Router.Mode.V3_FAST, 200).holdfast(master));
+        install(backup, RELEASES.resolve("1.0.0-rc.1.deb"));
+        backup.write(CONFIG, Router.of(Router.Mode.V3_FAST, 100).holdfast(backup.host()) + removed + "\n");
+        on(backup, "systemctl start holdfast");
+        lab.awaitSoleOwner(master, Router.VIP, LIMIT);
+
+        assertThat(install(backup, DebianPackageTest.build(AgentProcess.version(), lab.directory())))
+                .contains("keepalived-metrics", "the previous version keeps running");
+
+        assertThat(backup.property("holdfast.service", "ActiveState")).isEqualTo("active");
+    }
+
+    private void setUpOldCluster(SwarmCluster swarm, Path deb) throws IOException {
+        AlertReceiver.start(swarm.gateway(), swarm.lab(), messages::add);
+        for (Dockerd engine : swarm.managers()) {
+            Debian host = Debian.bootWithDocker(engine, swarm.lab(), DebianRoot.of("trixie"));
+            hosts.add(host);
+            on(host, "hostname " + engine.host().name());
+            install(host, deb);
+            on(
+                    host,
+                    hosts.size() == 1
+                            ? "holdfast init --yes --vip " + Router.VIP
+                            : "echo %s | holdfast join --token-file - %s"
+                                    .formatted(on(hosts.getFirst(), "holdfast token").strip(), Router.VIP));
+            on(host, "systemctl start holdfast");
+            swarm.lab().awaitSoleOwner(hosts.getFirst().host(), Router.VIP, LIMIT);
+        }
+        Debian first = hosts.getFirst();
+        Await.until("the agents to connect", LIMIT, () -> isConnected(first));
+        on(first, "holdfast set policy manual");
+        on(hosts.getLast(), "holdfast set witnesses " + WITNESSES);
+        on(first, "holdfast set alerts " + AlertReceiver.URL);
+    }
+
+    /** Makes the agents pause and activate a node, which fills a journal. */
+    private void pinDatabaseAndLoseItsHost(SwarmCluster swarm) {
+        Dockerd manager = swarm.managers().getFirst();
+        Dockerd home = swarm.managers().getLast();
+        Swarm.createService(
+                manager, "db", List.of("--constraint=node.hostname==m3", "--mount=src=db,dst=/data"), "sleep", "9999");
+        Await.until("db to run", LIMIT, () -> !home.get("/containers/json").isEmpty());
+        manager.docker("service", "update", "--detach", "--constraint-rm=node.hostname==m3", "db");
+        Await.until("db to be pinned", LIMIT, () -> {
+            var _ = hosts.getFirst().run("holdfast", "pin", "--all", "--yes");
+            return manager.get("/services/db").at("/Spec/TaskTemplate/Placement").toString().contains("m3");
+        });
+        home.stop();
+        awaitAvailability(manager, "pause");
+        home.restart(swarm.lab());
+        awaitAvailability(manager, "active");
+    }
+
+    private static void awaitAvailability(Dockerd manager, String availability) {
+        Await.untilEqual(
+                "the availability of m3",
+                LIMIT,
+                () -> manager.get("/nodes/m3").at("/Spec/Availability").asText(),
+                availability);
+    }
+
+    /** Damages each file in turn while no other agent is running. In the end, the others restore the settings. */
+    private void assertDamagedFilesNeverLoosenPolicy(String settings) {
+        hosts.forEach(host -> on(host, "systemctl stop holdfast"));
+        Debian first = hosts.getFirst();
+        List<String> files = new ArrayList<>(on(first, "cp -a " + STATE + " /intact && ls /intact").lines().toList());
+        assertThat(files).contains("members", "memory.json", "join-tokens", "format", "history.jsonl");
+        files.add("*");
+        for (String file : files) {
+            for (String damage : List.of(
+                    "truncate -s $(($(stat -c %s $f) / 2)) $f", "truncate -s 0 $f", "head -c 4096 /dev/urandom >$f")) {
+                on(first, """
+                        systemctl stop holdfast
+                        cd %s && rm -f * && cp -a /intact/. .
+                        for f in %s; do %s; done
+                        systemctl start holdfast
+                        """.formatted(STATE, file, damage));
+                assertThat(on(first, "holdfast get policy").strip())
+                        .as("the policy after %s on %s", damage, file)
+                        .isEqualTo(file.equals("members") || file.equals("*") ? "observe" : "manual");
+            }
+        }
+        assertThat(on(first, "holdfast status --json")).contains("settings-unreliable");
+        hosts.forEach(host -> on(host, "systemctl start holdfast"));
+        Await.untilEqual("the restored settings", LIMIT, () -> settingsOf(first), settings);
+        Await.until(
+                "the problem to end",
+                LIMIT,
+                () -> !on(first, "holdfast status --json").contains("settings-unreliable"));
+    }
+
+    private long countAlerts(Function<AlertReceiver.Message, List<String>> keys) {
+        return messages.stream()
+                .flatMap(message -> keys.apply(message).stream())
+                .filter(key -> key.endsWith("/broken"))
+                .count();
+    }
+
+    private static boolean isConnected(Debian host) {
+        return host.run("holdfast", "status")
+                        .out()
+                        .lines()
+                        .filter(line -> line.matches("m\\d .*  (MASTER|BACKUP)\\b.*"))
+                        .count()
+                == 3;
+    }
+
+    private static String settingsOf(Debian host) {
+        return on(host, "for key in policy witnesses alerts; do holdfast get $key; done");
+    }
+
+    /** Returns when each event happened, because its wording may differ between versions. */
+    private static List<String> historyOf(Debian host) {
+        return List.of(on(host, "holdfast history --json | grep '\"\\(at\\|time\\)\"' | tr -d ,").split("\n", -1));
+    }
+
+    private static String operationsOf(Debian host) {
+        return on(host, "grep -s '\"call\"' " + STATE + "/heal-journal.jsonl | sed s/cancelled/canceled/");
+    }
+
+    /** Uses apt, which refuses a version that does not sort above the installed one. */
+    private static String install(Debian host, Path deb) throws IOException {
+        Files.copy(
+                deb, host.host().directory().resolve("debian/upper").resolve(deb.getFileName()),
+                StandardCopyOption.REPLACE_EXISTING);
+        return on(host, "apt-get install -y /" + deb.getFileName() + " 2>&1");
+    }
+
+    private static String on(Debian host, String script) {
+        return host.run("sh", "-ec", script).orThrow().out();
+    }
+}
