@@ -115,6 +115,16 @@ class JournalTest {
     }
 
     @Test
+    void readsTheEndOfAnOversizedFile() throws IOException {
+        Path file = directory.resolve(Journal.FILE);
+        Files.writeString(file, "a line that was added by hand\n".repeat(400_000));
+        openJournal().begin(1, DEMOTION);
+
+        assertThat(readEntries()).hasSize(1);
+        assertThat(openJournal().checkStorage()).isEqualTo(StorageStatus.HEALTHY);
+    }
+
+    @Test
     void losesNoLineUnderConcurrentWrites() throws IOException {
         Journal journal = openJournal();
         IntStream.range(0, 150).parallel().forEach(i -> {

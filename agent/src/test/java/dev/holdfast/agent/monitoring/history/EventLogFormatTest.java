@@ -111,6 +111,30 @@ class EventLogFormatTest {
         return entries;
     }
 
+    @Test
+    void readsTheEndOfAnOversizedFileAndCompactsIt(@TempDir Path directory) throws IOException {
+        Path path = directory.resolve(EventLogFile.NAME);
+        Files.writeString(path, ("x".repeat(9_999) + "\n").repeat(1_000));
+        List<LogEntry> entries = new ArrayList<>();
+        append(entries, LocalEvent.agentStopped("cube01"));
+        new EventLogFile(directory).save(entries);
+
+        EventLogFile file = new EventLogFile(directory);
+        assertThat(file.load()).isEqualTo(entries);
+        file.save(entries);
+
+        assertThat(Files.readAllLines(path)).hasSize(1);
+    }
+
+    @Test
+    void doesNotResolveAnAlertThatOnlyAnotherVersionKnows() {
+        var alert = new DeliveryReceipt.Alert("changes-discarded/swarm", "Discarded", "x", Optional.empty(), "cube01");
+        List<LogEntry> entries = new ArrayList<>();
+        append(entries, LocalEvent.delivered("alerts.url", new DeliveryReceipt(List.of(alert), List.of(), List.of())));
+
+        assertThat(AlertHistory.of(Timeline.of(entries), "alerts.url", TIME.toEpochMilli()).open()).isEmpty();
+    }
+
     private static void append(List<LogEntry> entries, LocalEvent event) {
         long logicalTime = TIME.toEpochMilli() + entries.size();
         entries.add(new LogEntry("cube01", "5eed", logicalTime, TIME, /* clockStep= */ Duration.ofSeconds(5), event));
