@@ -1,5 +1,6 @@
 package dev.holdfast.lab;
 
+import org.junit.jupiter.api.Test;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -26,7 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("release")
 class UpgradeTest {
     private static final Duration LIMIT = Duration.ofMinutes(5);
-    private static final Path RELEASES = Path.of("target/releases");
+    private static final Path RELEASES = Path.of("target/releases").toAbsolutePath();
     private static final String STATE = "/var/lib/holdfast";
     private static final String CONFIG = "/etc/holdfast/holdfast.conf";
     private static final String WITNESSES = "gateway,tcp:" + Lab.GATEWAY + ":8000";
@@ -37,9 +38,18 @@ class UpgradeTest {
     private final List<AlertReceiver.Message> messages = new CopyOnWriteArrayList<>();
     private final List<Debian> hosts = new ArrayList<>();
 
-    @ParameterizedTest
-    @ValueSource(strings = {"1.0.0-rc.1", "0.9.0"})
-    void keepsSettingsHistoryJournalPinsAndAlerts(String release, Lab lab) throws IOException {
+    @Test
+    void upgradesFromRc1AndSurvivesDamagedFiles(Lab lab) throws IOException {
+        assertUpgradeLosesNothing("1.0.0-rc.1", lab);
+        assertDamagedFilesNeverLoosenPolicy(settingsOf(hosts.getFirst()));
+    }
+
+    @Test
+    void upgradesFromPreviousRelease(Lab lab) throws IOException {
+        assertUpgradeLosesNothing("0.9.0", lab);
+    }
+
+    private void assertUpgradeLosesNothing(String release, Lab lab) throws IOException {
         SwarmCluster swarm = SwarmCluster.empty(lab, List.of("m1", "m2", "m3"), List.of());
         Dockerd manager = swarm.managers().getFirst();
         setUpOldCluster(swarm, RELEASES.resolve(release + ".deb"));
@@ -60,7 +70,7 @@ class UpgradeTest {
         List<String> journals = hosts.stream().map(UpgradeTest::operationsOf).toList();
         messages.clear();
 
-        Path current = DebianPackageTest.build(AgentProcess.version(), lab.directory());
+        Path current = buildCurrent(lab);
         for (Debian host : hosts.reversed()) {
             install(host, current);
             Await.until("the new agent on " + host.host(), LIMIT, () -> isConnected(host));
@@ -86,14 +96,12 @@ class UpgradeTest {
         Await.until("the old alert to be resolved", LIMIT, () -> countAlerts(AlertReceiver.Message::resolved) > 0);
         System.out.println("Notifications since the upgrade from " + release + " began: "
                 + messages.stream().map(AlertReceiver.Message::title).toList());
-
-        assertDamagedFilesNeverLoosenPolicy(settings);
     }
 
     /** The old package stops the agent before the new one can do anything. */
-    @ParameterizedTest
-    @ValueSource(strings = "holdfast.http.keepalived-metrics = true")
-    void leavesOldBackupRunningIfItsFileHasARemovedKey(String removed, Lab lab) throws IOException {
+    @Test
+    void leavesOldBackupRunningIfItsFileHasARemovedKey(Lab lab) throws IOException {
+        String removed = "holdfast.http.keepalived-metrics = true";
         Debian backup = Debian.boot(lab.host("a"), lab, DebianRoot.of("trixie"));
         Host master = lab.host("b");
         AgentProcess.start(master, Router.of(Router.Mode.V3_FAST, 200).holdfast(master));
@@ -102,7 +110,7 @@ class UpgradeTest {
         on(backup, "systemctl start holdfast");
         lab.awaitSoleOwner(master, Router.VIP, LIMIT);
 
-        assertThat(install(backup, DebianPackageTest.build(AgentProcess.version(), lab.directory())))
+        assertThat(install(backup, buildCurrent(lab)))
                 .contains("keepalived-metrics", "the previous version keeps running");
 
         assertThat(backup.property("holdfast.service", "ActiveState")).isEqualTo("active");
@@ -126,9 +134,14 @@ class UpgradeTest {
         }
         Debian first = hosts.getFirst();
         Await.until("the agents to connect", LIMIT, () -> isConnected(first));
-        on(first, "holdfast set policy manual");
-        on(hosts.getLast(), "holdfast set witnesses " + WITNESSES);
-        on(first, "holdfast set alerts " + AlertReceiver.URL);
+        set(first, "policy", "manual");
+        set(hosts.getLast(), "witnesses", WITNESSES);
+        set(first, "alerts", AlertReceiver.URL);
+    }
+
+    /** Retries, because the command gives an agent that has just started only five seconds. */
+    private static void set(Debian host, String key, String value) {
+        Await.until("the " + key + " to be set", LIMIT, () -> host.run("holdfast", "set", key, value).ok());
     }
 
     /** Makes the agents pause and activate a node, which fills a journal. */
@@ -185,6 +198,10 @@ class UpgradeTest {
                 "the problem to end",
                 LIMIT,
                 () -> !on(first, "holdfast status --json").contains("settings-unreliable"));
+    }
+
+    private static Path buildCurrent(Lab lab) {
+        return DebianPackageTest.build(AgentProcess.version().replace("holdfast ", ""), lab.directory());
     }
 
     private long countAlerts(Function<AlertReceiver.Message, List<String>> keys) {

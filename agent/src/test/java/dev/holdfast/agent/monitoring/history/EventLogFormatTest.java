@@ -1,5 +1,7 @@
 package dev.holdfast.agent.monitoring.history;
 
+import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.ParameterizedTest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.agent.monitoring.status.GoldenFile;
@@ -109,6 +111,17 @@ class EventLogFormatTest {
                 List.of(DeliveryReceipt.id("force/1")));
         append(entries, LocalEvent.delivered("alerts.url", receipt));
         return entries;
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"1.0.0-rc.1", "0.9.0"})
+    void readsTheHistoryOfAnEarlierRelease(String release) throws IOException {
+        Path directory = Path.of("src/test/resources/state", release);
+        List<LogEntry> entries = new EventLogFile(directory).load();
+
+        assertThat(entries).hasSameSizeAs(Files.readAllLines(directory.resolve(EventLogFile.NAME)));
+        assertThat(AlertHistory.of(Timeline.of(entries), "alerts.url", TIME.toEpochMilli()).open())
+                .anyMatch(alert -> alert.key().endsWith("/broken"));
     }
 
     @Test
