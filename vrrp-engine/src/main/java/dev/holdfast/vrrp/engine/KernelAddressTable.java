@@ -9,6 +9,7 @@ import dev.holdfast.vrrp.engine.netlink.AddressRequest;
 import dev.holdfast.vrrp.engine.netlink.NetlinkClient;
 import dev.holdfast.vrrp.engine.netlink.NetlinkMessage;
 import dev.holdfast.vrrp.net.IpAddress;
+import java.util.Optional;
 import java.util.function.IntConsumer;
 
 /**
@@ -58,5 +59,10 @@ final class KernelAddressTable implements AddressInstaller.AddressTable {
     public int remove(int ifindex, IpAddress address, int prefixLength) {
         renewals.await();
         return netlink.removeAddress(ifindex, address, prefixLength);
+    }
+
+    @Override
+    public Optional<NetlinkMessage.Route> route(int ifindex, IpAddress destination) {
+        return netlink.route(ifindex, destination);
     }
 }

@@ -19,6 +19,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests virtual routers over IPv6, both alone and alongside IPv4 ones. */
 @Timeout(120)
@@ -57,16 +59,43 @@ class Ipv6OnHostsTest extends TwoEngines {
     @Test
     void hostRouteDoesNotInheritAddressLifetime() {
         electFirst();
-        assertThat(net.on(11, "ip -6 addr show dev eth0 to " + VIP)).contains("valid_lft 1sec");
+        assertThat(net.on(11, "ip -6 addr show dev eth0 to " + VIP)).containsAnyOf("valid_lft 2sec", "valid_lft 1sec");
         assertThat(net.on(11, "ip -6 route show fd00:77::/64"))
                 .contains("dev eth0")
                 .doesNotContain("expires");
-        await().during(Duration.ofMillis(1_500)).until(() -> net.hasIpv6Address(11, VIP));
+        await().during(Duration.ofMillis(2_500)).until(() -> net.hasIpv6Address(11, VIP));
         one.stop().join();
         assertThat(net.hasIpv6Address(11, VIP)).isFalse();
         assertThat(net.on(11, "ip -6 route show fd00:77::/64"))
                 .contains("dev eth0")
                 .doesNotContain("expires");
+    }
+
+    /** DHCPv6 assigns a /128, and the subnet's route comes from a router advertisement or from the network manager. */
+    @ParameterizedTest
+    @ValueSource(strings = {"proto kernel metric 256 expires 7200", "proto ra metric 1024 expires 7200", "proto static"})
+    void leavesSubnetRouteOfDhcpHostAlone(String options) {
+        net.on(11, "ip addr del fd00:77::11/64 dev eth0");
+        net.on(11, "ip addr add fd00:77::11/128 dev eth0 nodad");
+        net.on(11, "ip -6 route add fd00:77::/64 dev eth0 " + options);
+        electFirst();
+        assertThat(net.on(11, "ip -6 addr show dev eth0 to " + VIP)).contains("noprefixroute");
+        one.stop().join();
+        assertThat(net.on(11, "ip -6 route show fd00:77::/64"))
+                .hasLineCount(1)
+                .doesNotContainPattern("expires -?\\d{1,2}sec");
+    }
+
+    /** Neither a route through a gateway nor the one that an earlier VIP has left to expire will serve the subnet. */
+    @ParameterizedTest
+    @ValueSource(strings = {"via fe80::1 dev eth0", "dev eth0 proto kernel metric 256 expires 2"})
+    void addsSubnetRouteIfHostHasNoneOfItsOwn(String route) {
+        net.on(11, "ip addr del fd00:77::11/64 dev eth0");
+        net.on(11, "ip -6 route add fd00:77::/64 " + route);
+        electFirst();
+        assertThat(net.on(11, "ip -6 addr show dev eth0 to " + VIP))
+                .contains(VIP)
+                .doesNotContain("noprefixroute");
     }
 
     @Test

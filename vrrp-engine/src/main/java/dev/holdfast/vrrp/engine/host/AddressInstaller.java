@@ -8,6 +8,7 @@ import dev.holdfast.vrrp.engine.spec.AddressOptions;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.net.IpFamily;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -22,7 +23,7 @@ import java.util.function.IntConsumer;
  * once, because the kernel's event only arrives later, and the next call must not repeat the change.
  */
 public final class AddressInstaller {
-    /** The operations on the kernel's address table. Each result is 0 or -errno. */
+    /** The operations on the kernel's address table. The result of a change is 0 or -errno. */
     public interface AddressTable {
         int add(AddressRequest address);
 
@@ -30,6 +31,9 @@ public final class AddressInstaller {
         void renew(AddressRequest address, IntConsumer result);
 
         int remove(int ifindex, IpAddress address, int prefixLength);
+
+        /** Returns the interface's route that matches the destination, if there is one. */
+        Optional<NetlinkMessage.Route> route(int ifindex, IpAddress destination);
     }
 
     /** Maps VIPs to their interfaces. */
@@ -77,6 +81,9 @@ public final class AddressInstaller {
     /** The netlink port ID, or the protocol of an address, if it is not known who made a change. */
     private static final int UNKNOWN_ORIGIN = 0;
 
+    /** A route that expires this soon may be left over from a VIP of another instance or an earlier configuration. */
+    private static final int MIN_LEFTOVER_ROUTE_SECONDS = 15;
+
     private static final Outcome NOTHING = new Outcome(List.of(), List.of(), List.of());
 
     private final HostNetwork network;
@@ -109,7 +116,7 @@ public final class AddressInstaller {
                     // If the address was the host's own, it is restored as such, and so must not expire.
                     .filter(removed -> !removed.isManaged())
                     .map(own -> AddressRequest.of(withoutDad(own), UNLIMITED_LIFETIME))
-                    .orElseGet(() -> request(entryFor(ifindex, vip), vip, lifetimeSeconds));
+                    .orElseGet(() -> request(entryFor(ifindex, vip, lifetimeSeconds), vip, lifetimeSeconds));
             HostAddress entry = request.entry();
             int result = table.add(request);
             if (result == 0) {
@@ -227,11 +234,12 @@ public final class AddressInstaller {
      * would apply the VIP's lifetime to the existing route, which would then expire. On a macvlan, a second route would
      * divert traffic from the parent interface.
      */
-    private HostAddress entryFor(int ifindex, VipAddress vip) {
+    private HostAddress entryFor(int ifindex, VipAddress vip, int lifetimeSeconds) {
         boolean ipv6 = vip.address().family() == IpFamily.IPV6;
         // Each link has its own link-local prefix.
         int parent = vip.address().isLinkLocal() ? 0 : network.parentOf(ifindex);
-        boolean shared = (ipv6 && hasPrefix(ifindex, vip)) || (parent != 0 && hasPrefix(parent, vip));
+        boolean shared = (ipv6 && hasOwnRoute(ifindex, vip, lifetimeSeconds))
+                || (parent != 0 && hasOwnRoute(parent, vip, lifetimeSeconds));
         boolean noRoute = shared || !vip.options().prefixRoute();
         int flags = (ipv6 ? HostAddress.IFA_F_NODAD : 0) | (noRoute ? HostAddress.IFA_F_NOPREFIXROUTE : 0);
         return new HostAddress(
@@ -249,11 +257,27 @@ public final class AddressInstaller {
                 dadFailed.protocol());
     }
 
-    private boolean hasPrefix(int ifindex, VipAddress vip) {
-        return network.addresses(ifindex, vip.address().family()).stream()
-                .anyMatch(other -> !other.isManaged()
-                        && other.prefixLength() == vip.prefixLength()
-                        && vip.networkContains(other.address()));
+    /**
+     * Returns whether the host reaches the VIP's subnet on an interface independently of any VIP. The addresses alone do
+     * not show that, because DHCPv6 assigns a /128, and the subnet's route then comes from router advertisements.
+     */
+    private boolean hasOwnRoute(int ifindex, VipAddress vip, int lifetimeSeconds) {
+        List<HostAddress> inSubnet = network.addresses(ifindex, vip.address().family()).stream()
+                .filter(other -> other.prefixLength() == vip.prefixLength() && vip.networkContains(other.address()))
+                .toList();
+        if (inSubnet.stream().anyMatch(other -> !other.isManaged())) {
+            return true;
+        }
+        if (inSubnet.stream().anyMatch(other -> (other.flags() & HostAddress.IFA_F_NOPREFIXROUTE) == 0)) {
+            // The route belongs to another VIP, and would go away with it.
+            return false;
+        }
+        // The route of a released VIP can remain until that VIP's lifetime has ended.
+        Duration leftover = Duration.ofSeconds(Math.max(lifetimeSeconds, MIN_LEFTOVER_ROUTE_SECONDS));
+        return table.route(ifindex, vip.address())
+                .filter(route -> route.onLink() && route.prefixLength() == vip.prefixLength())
+                .filter(route -> route.expiresIn().stream().allMatch(left -> left.compareTo(leftover) > 0))
+                .isPresent();
     }
 
     private boolean isOnlyHostAddress(HostAddress entry) {

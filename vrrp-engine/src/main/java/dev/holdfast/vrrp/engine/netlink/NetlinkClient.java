@@ -9,7 +9,10 @@ import dev.holdfast.vrrp.net.IpAddress;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.ObjIntConsumer;
@@ -201,8 +204,24 @@ public final class NetlinkClient implements AutoCloseable {
 
     /** Returns whether the kernel would route a packet from a TCP port of this host to the address into a blackhole. */
     public boolean isBlackholed(IpAddress to, int sourcePort) {
-        RuleCodec.getRoute(requestBytes.clear(), ++sequence, to, sourcePort);
+        RouteCodec.getForTcp(requestBytes.clear(), ++sequence, to, sourcePort);
         return Errno.EINVAL.is(exchange());
+    }
+
+    /**
+     * Returns the entry of the routing table that matches a destination, or empty if the lookup fails.
+     *
+     * @param ifindex the interface whose routes are considered, or 0 for all
+     */
+    public Optional<NetlinkMessage.Route> route(int ifindex, IpAddress destination) {
+        RouteCodec.getMatch(requestBytes.clear(), ++sequence, ifindex, destination);
+        List<NetlinkMessage.Route> routes = new ArrayList<>();
+        exchange(message -> {
+            if (message instanceof NetlinkMessage.Route route) {
+                routes.add(route);
+            }
+        });
+        return routes.stream().findFirst();
     }
 
     /**
@@ -232,12 +251,14 @@ public final class NetlinkClient implements AutoCloseable {
         });
     }
 
-    /** Requests a dump, and repeats it if the kernel's table changed in the meantime. */
+    /** Requests a dump, and repeats it if the kernel's table changed in the meantime. Only the last one is passed on. */
     private int dump(ObjIntConsumer<ByteBuffer> writeRequest, Consumer<NetlinkMessage> out) {
         for (int attempt = 1; ; attempt++) {
             writeRequest.accept(requestBytes.clear(), ++sequence);
-            int outcome = exchange(out);
+            List<NetlinkMessage> messages = new ArrayList<>();
+            int outcome = exchange(messages::add);
             if (outcome < 0 || consistent || attempt == DUMP_ATTEMPTS) {
+                messages.forEach(out);
                 return outcome;
             }
         }
@@ -291,11 +312,8 @@ public final class NetlinkClient implements AutoCloseable {
                 result = outcome;
                 lastErrorText = text;
             }
-            case NetlinkMessage.Done(int responseTo, boolean dumpConsistent)
-            when responseTo == sequence -> {
-                finished = true;
-                consistent &= dumpConsistent;
-            }
+            case NetlinkMessage.Done(int responseTo) when responseTo == sequence -> finished = true;
+            case NetlinkMessage.Interrupted(int responseTo) when responseTo == sequence -> consistent = false;
             default -> out.accept(message);
         }
     }

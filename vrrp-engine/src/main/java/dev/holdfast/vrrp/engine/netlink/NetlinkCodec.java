@@ -142,6 +142,9 @@ public final class NetlinkCodec {
             int flags = Short.toUnsignedInt(in.getShort(start + FLAGS_OFFSET));
             int sequence = in.getInt(start + SEQUENCE_OFFSET);
             int body = start + HEADER_BYTES;
+            if ((flags & NLM_F_DUMP_INTR) != 0) {
+                out.accept(new NetlinkMessage.Interrupted(sequence));
+            }
             if (!isIrrelevant(in, type, body, end)) {
                 NetlinkMessage message = readBody(in, type, flags, sequence, body, end);
                 if (message == null) {
@@ -157,7 +160,7 @@ public final class NetlinkCodec {
     /** Returns whether a message can be skipped without losing anything that the engine tracks. */
     private static boolean isIrrelevant(ByteBuffer in, int type, int body, int end) {
         return switch (type) {
-            case NLMSG_ERROR, NLMSG_DONE -> false;
+            case NLMSG_ERROR, NLMSG_DONE, RouteCodec.RTM_NEWROUTE -> false;
             case LinkCodec.RTM_NEWLINK -> LinkCodec.isWirelessEvent(in, body, end);
             case LinkCodec.RTM_DELLINK -> LinkCodec.isBridgeEvent(in, body, end);
             case AddressCodec.RTM_NEWADDR, AddressCodec.RTM_DELADDR -> AddressCodec.isOtherFamily(in, body, end);
@@ -170,7 +173,8 @@ public final class NetlinkCodec {
             ByteBuffer in, int type, int flags, int sequence, int body, int end) {
         return switch (type) {
             case NLMSG_ERROR -> readAck(in, flags, sequence, body, end);
-            case NLMSG_DONE -> new NetlinkMessage.Done(sequence, (flags & NLM_F_DUMP_INTR) == 0);
+            case NLMSG_DONE -> new NetlinkMessage.Done(sequence);
+            case RouteCodec.RTM_NEWROUTE -> RouteCodec.readRoute(in, body, end);
             case LinkCodec.RTM_NEWLINK -> LinkCodec.readLink(in, body, end);
             case LinkCodec.RTM_DELLINK -> LinkCodec.readLinkGone(in, body, end);
             case AddressCodec.RTM_NEWADDR, AddressCodec.RTM_DELADDR ->

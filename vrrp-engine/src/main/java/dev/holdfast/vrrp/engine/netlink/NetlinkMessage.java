@@ -1,5 +1,8 @@
 package dev.holdfast.vrrp.engine.netlink;
 
+import java.time.Duration;
+import java.util.Optional;
+
 /** A netlink message from the kernel, reduced to the fields that the engine uses. */
 public sealed interface NetlinkMessage {
     /** RTM_NEWLINK: a link exists, or changed. */
@@ -32,7 +35,22 @@ public sealed interface NetlinkMessage {
      * NLMSG_DONE: the end of a dump.
      *
      * @param sequence the request's number
-     * @param consistent false if the tables changed meanwhile, so that the dump must be repeated
      */
-    record Done(int sequence, boolean consistent) implements NetlinkMessage {}
+    record Done(int sequence) implements NetlinkMessage {}
+
+    /**
+     * NLM_F_DUMP_INTR: a table has changed during its dump, which may therefore lack entries. The kernel sets this flag
+     * only on the next message after the change, which need not be the last one.
+     *
+     * @param sequence the request's number
+     */
+    record Interrupted(int sequence) implements NetlinkMessage {}
+
+    /**
+     * RTM_NEWROUTE: the route that matches a destination.
+     *
+     * @param onLink whether the route reaches its subnet directly, without a gateway
+     * @param expiresIn the route's remaining lifetime, or empty if it is permanent
+     */
+    record Route(int prefixLength, boolean onLink, Optional<Duration> expiresIn) implements NetlinkMessage {}
 }

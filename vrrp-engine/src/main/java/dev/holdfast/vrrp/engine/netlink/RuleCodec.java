@@ -4,11 +4,10 @@ import dev.holdfast.vrrp.engine.ffi.Linux;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.net.IpFamily;
 import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 
 /**
- * Encodes the rtnetlink(7) messages for a routing rule that drops what one TCP port of this host sends to one address,
- * and for looking up the route that such a packet takes. The bodies of both have the same size:
+ * Encodes the rtnetlink(7) messages for a routing rule that drops what one TCP port of this host sends to one address.
+ * The body of a rule has the same layout as that of a route, so {@link RouteCodec} shares it:
  *
  * <pre>
  * fib_rule_hdr: u8 family | u8 destination length | 5 unused bytes | u8 action | u32 flags
@@ -16,7 +15,6 @@ import java.nio.ByteOrder;
  * </pre>
  */
 final class RuleCodec {
-    private static final int RTM_GETROUTE = 26;
     private static final int RTM_NEWRULE = 32;
     private static final int RTM_DELRULE = 33;
 
@@ -26,14 +24,10 @@ final class RuleCodec {
     private static final int FRA_IP_PROTO = 22;
     private static final int FRA_SPORT_RANGE = 23;
 
-    private static final int RTA_DST = 1;
-    private static final int RTA_IP_PROTO = 27;
-    private static final int RTA_SPORT = 28;
 
     /** systemd-networkd deletes every rule that it does not know, unless the rule has this protocol. */
     private static final int RTPROT_KERNEL = 2;
 
-    private static final int IPPROTO_TCP = 6;
 
     private RuleCodec() {}
 
@@ -47,37 +41,23 @@ final class RuleCodec {
         putRule(out, RTM_DELRULE, 0, sequence, to, sourcePort);
     }
 
-    /** Appends the request to look up the route of a TCP packet. */
-    static void getRoute(ByteBuffer out, int sequence, IpAddress to, int sourcePort) {
-        int start = begin(out, RTM_GETROUTE, 0, sequence, to, 0);
-        NetlinkCodec.putAddressAttribute(out, RTA_DST, to);
-        NetlinkCodec.putByteAttribute(out, RTA_IP_PROTO, IPPROTO_TCP);
-        NetlinkCodec.putBytesAttribute(
-                out,
-                RTA_SPORT,
-                ByteBuffer.allocate(Short.BYTES)
-                        .order(ByteOrder.BIG_ENDIAN)
-                        .putShort((short) sourcePort)
-                        .array());
-        NetlinkCodec.endMessage(out, start);
-    }
-
     private static void putRule(ByteBuffer out, int type, int flags, int sequence, IpAddress to, int sourcePort) {
-        int start = begin(out, type, flags, sequence, to, FR_ACT_BLACKHOLE);
+        int start = begin(out, type, flags, sequence, to, FR_ACT_BLACKHOLE, 0);
         NetlinkCodec.putAddressAttribute(out, FRA_DST, to);
         NetlinkCodec.putByteAttribute(out, FRA_PROTOCOL, RTPROT_KERNEL);
-        NetlinkCodec.putByteAttribute(out, FRA_IP_PROTO, IPPROTO_TCP);
+        NetlinkCodec.putByteAttribute(out, FRA_IP_PROTO, Linux.IPPROTO_TCP);
         NetlinkCodec.putAttributeHeader(out, FRA_SPORT_RANGE, 2 * Short.BYTES);
         out.putShort((short) sourcePort).putShort((short) sourcePort);
         NetlinkCodec.endMessage(out, start);
     }
 
-    private static int begin(ByteBuffer out, int type, int flags, int sequence, IpAddress to, int action) {
+    /** Appends the header and the body, and returns the offset of the message. */
+    static int begin(ByteBuffer out, int type, int flags, int sequence, IpAddress to, int action, int bodyFlags) {
         int start = NetlinkCodec.beginMessage(
                 out, type, NetlinkCodec.NLM_F_REQUEST | NetlinkCodec.NLM_F_ACK | flags, sequence);
         out.put((byte) (to.family() == IpFamily.IPV6 ? Linux.AF_INET6 : Linux.AF_INET));
         out.put((byte) (to.family().addressBytes() * Byte.SIZE));
-        out.put(new byte[5]).put((byte) action).putInt(0);
+        out.put(new byte[5]).put((byte) action).putInt(bodyFlags);
         return start;
     }
 }

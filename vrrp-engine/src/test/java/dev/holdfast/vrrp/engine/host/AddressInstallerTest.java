@@ -46,6 +46,11 @@ class AddressInstallerTest {
         }
 
         @Override
+        public Optional<NetlinkMessage.Route> route(int ifindex, IpAddress destination) {
+            return Optional.empty();
+        }
+
+        @Override
         public int remove(int ifindex, IpAddress address, int prefixLength) {
             calls.add("remove " + address + "/" + prefixLength);
             return answer;

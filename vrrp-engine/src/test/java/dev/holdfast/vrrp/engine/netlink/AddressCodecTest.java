@@ -22,6 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the codec with messages captured from a kernel, and with malformed ones. */
 class AddressCodecTest {
@@ -77,7 +78,7 @@ class AddressCodecTest {
                 Arguments.of("exists", new NetlinkMessage.Ack(7, -17, "ipv4: Address already assigned")),
                 Arguments.of("not-there", new NetlinkMessage.Ack(7, -99, "ipv4: Address not found")),
                 Arguments.of("no-device", new NetlinkMessage.Ack(7, -19, "ipv4: Device not found")),
-                Arguments.of("dump-done", new NetlinkMessage.Done(9, true)));
+                Arguments.of("dump-done", new NetlinkMessage.Done(9)));
     }
 
     @ParameterizedTest
@@ -102,11 +103,15 @@ class AddressCodecTest {
         assertThat(new Link(2, "e1", 0x1002, 0x020000000102L).macBytes()).containsExactly(2, 0, 0, 0, 1, 2);
     }
 
-    @Test
-    void reportsInterruptedDump() {
-        byte[] bytes = RECORDED.get("dump-done").clone();
-        bytes[6] |= 0x10;
-        assertThat(read(bytes)).containsExactly(new NetlinkMessage.Done(9, false));
+    /** The kernel flags only the first message after the change, which may be of any type. */
+    @ParameterizedTest
+    @ValueSource(shorts = {3, AddressCodec.RTM_NEWADDR, LinkCodec.RTM_NEWLINK, 99})
+    void reportsInterruptedDumpOnAnyMessage(short type) {
+        ByteBuffer bytes = ByteBuffer.wrap(RECORDED.get("dump-done").clone()).order(ByteOrder.nativeOrder());
+        bytes.putShort(4, type).putShort(6, (short) 0x12);
+        List<NetlinkMessage> messages = new ArrayList<>();
+        var _ = NetlinkCodec.read(bytes, messages::add);
+        assertThat(messages).startsWith(new NetlinkMessage.Interrupted(9));
     }
 
     @Test
@@ -150,9 +155,9 @@ class AddressCodecTest {
 
     @Test
     void skipsIrrelevantMessageType() {
-        byte[] route = RECORDED.get("address-added").clone();
-        route[4] = 24;
-        assertThat(read(route)).isEmpty();
+        byte[] neighbor = RECORDED.get("address-added").clone();
+        neighbor[4] = 28;
+        assertThat(read(neighbor)).isEmpty();
     }
 
     /** Wireless extensions send a link event for each scan, which contains the link's name but not its MAC. */
