@@ -182,6 +182,16 @@ final class VrrpEventDispatcher implements EngineListener {
     }
 
     @Override
+    public void addressesRestored(InstanceSpec instance) {
+        // The kernel deletes the routes of a removed VIP, and the MASTER hooks are where users add such routes.
+        hooks.onTransition(new NotifyEvent(instance.name(), NotifyEvent.State.MASTER, priority(instance)));
+        config.get().vrrp().groups().stream()
+                .filter(group ->
+                        group.members().contains(instance.name()) && groupState(group.name()) == VrrpState.MASTER)
+                .forEach(group -> hooks.onTransition(NotifyEvent.ofGroup(group.name(), VrrpState.MASTER)));
+    }
+
+    @Override
     public void groupChanged(String group, VrrpState from, VrrpState to) {
         groups.put(group, to);
         LOG.info(LogRateLimiter.ALWAYS, "VRRP_Group({}) Syncing instances to {} state", group, to);

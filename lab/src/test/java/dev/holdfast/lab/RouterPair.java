@@ -27,8 +27,8 @@ final class RouterPair {
     static final List<String> INSTANCES = List.of("VI_4", "VI_6");
     private static final Duration STABLE_LIMIT = Duration.ofMinutes(1);
     static final Duration INTERVAL = Duration.ofMillis(100);
-    /** The VIPs' lifetime at this interval, which is Master_Down_Interval rounded up to whole seconds. */
-    static final Duration LIFETIME = Duration.ofSeconds(1);
+    /** The VIPs' lifetime at this interval, which is the shortest automatic one. */
+    static final Duration LIFETIME = Duration.ofSeconds(2);
 
     private static final int HIGH = 200;
     private static final int LOW = 100;

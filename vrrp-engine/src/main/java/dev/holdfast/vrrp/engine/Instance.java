@@ -84,6 +84,7 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
     private final HandoverTracker handovers;
     private final InstanceErrorLog errorLog;
 
+    private final RestoreNotice restoreNotice = new RestoreNotice();
     private final long[] transitions = new long[STATES.length];
     private final List<Timer> timers;
     private @Nullable RunningGroup group;
@@ -130,7 +131,7 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
         this.link = new SendingInterface(services, dispatcher, spec);
         this.addresses = new VipKeeper(services, link::ifindex, errorLog, spec);
         this.announcer = new Announcer(services, this);
-        this.conflicts = new AddressConflictProbe(services);
+        this.conflicts = new AddressConflictProbe(services, this::spec);
         this.claims = new OtherInterfaceClaims(services, this);
         this.router = new VirtualRouter(settings(spec, /* source= */ null), this::execute);
         this.publisher = new AdvertisementPublisher(dispatcher, link, router, spec, this::error);
@@ -145,6 +146,7 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
                 timer(addresses::retryAtNanos, this::reconcile),
                 timer(addresses::renewAtNanos, this::renewAddresses),
                 timer(conflicts::probeAtNanos, this::probe),
+                timer(restoreNotice::dueAtNanos, this::reportRestored),
                 timer(() -> rivalGoneAtNanos, this::rivalGone),
                 timer(() -> retrySendingAtNanos, this::retrySending));
     }
@@ -389,7 +391,7 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
             if (handovers.isRunning()) {
                 handovers.claimed(now, claim.address());
             } else if (isMaster()) {
-                if (conflicts.claimReceived(now, spec, claim)) {
+                if (conflicts.claimReceived(now, claim)) {
                     rivalHeard();
                     announcer.reannounce(now);
                 }
@@ -518,7 +520,7 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
                 addresses.release(now);
                 dispatcher.closeOwnerSocket();
                 link.bringDown();
-                conflicts.stop(spec);
+                conflicts.stop();
             }
             case VrrpAction.Announce _ -> announcer.reannounce(now);
             case VrrpAction.StateChanged transition -> {
@@ -548,6 +550,7 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
         // One event can cause several transitions, so report the previous one before it is overwritten.
         reportTransition();
         rivalGoneAtNanos = Long.MAX_VALUE;
+        restoreNotice.cancel();
         unreportedTransition = transition;
         reason = transition.reason();
         since = EventTime.now();
@@ -589,8 +592,22 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
             // Another program may have brought the virtual MAC up. It must be down while another host is MASTER.
             link.bringDown();
         }
-        if (addresses.repair(now, isInMasterState())) {
+        VipKeeper.Repair repair = addresses.repair(now, isInMasterState());
+        if (repair != VipKeeper.Repair.NONE) {
             announcer.start(now);
+        }
+        if (repair == VipKeeper.Repair.RESTORED) {
+            restoreNotice.schedule(now);
+        }
+    }
+
+    private void reportRestored() {
+        // The event may have begun with a transition, which cancels the notice.
+        if (restoreNotice.dueAtNanos() <= now) {
+            restoreNotice.sent(now);
+            if (isMaster()) {
+                services.listener().addressesRestored(spec);
+            }
         }
     }
 
@@ -605,7 +622,7 @@ final class Instance implements AdvertisementReceiver, Announcer.Owner {
         if (router.holdsAddresses() && !isMaster()) {
             // During a handover, both hosts are expected to have the VIPs, so postpone the probe.
             conflicts.start(now);
-        } else if (isMaster() && conflicts.probe(now, spec, addresses.all())) {
+        } else if (isMaster() && conflicts.probe(now, addresses.all())) {
             // A conflict has ended, but some neighbors still have the other host's MAC address in their cache.
             announcer.start(now);
         }

@@ -71,6 +71,7 @@ class AnnouncementsOnHostsTest extends TwoEngines {
         int instances = 60;
         int limit = 100;
         int repeat = 2;
+        // The instances set an ARP interval, so only this limit applies.
         one.limitAnnouncements(limit).join();
         List<String> vips = IntStream.range(0, instances)
                 .mapToObj(i -> "10.77.0." + (100 + i))
@@ -83,7 +84,7 @@ class AnnouncementsOnHostsTest extends TwoEngines {
                                             .vrid(i + 1)
                                             .v3(Duration.ofSeconds(1))
                                             .addresses(vips.get(i) + "/24")
-                                            .announcements(once(repeat, Duration.ZERO, Duration.ZERO))
+                                            .announcements(once(repeat, Duration.ZERO, Duration.ofNanos(1)))
                                             .build())
                                     .toList())
                     .join();
@@ -107,6 +108,29 @@ class AnnouncementsOnHostsTest extends TwoEngines {
                     .distinct()
                     .count();
             assertThat(firsts).isEqualTo(instances);
+        }
+    }
+
+    @Test
+    void pacesArpAfterFirstAnnouncementOfEachVip() {
+        List<String> vips =
+                IntStream.range(0, 20).mapToObj(i -> "10.77.0." + (100 + i)).toList();
+        String[] addresses = vips.stream().map(vip -> vip + "/24").toArray(String[]::new);
+        // The sender address of a conflict probe is 0.0.0.0, so count the frames of all senders.
+        net.on(13, "nft add table arp t");
+        net.on(13, "nft add chain arp t c { type filter hook input priority 0 ; }");
+        net.on(13, "nft add rule arp t c counter");
+        long start = System.nanoTime();
+        try (Tap tap = new Tap(net, 13, IpFamily.IPV4, vips)) {
+            Engines.apply(one, List.of(spec().v3(TENTH).addresses(addresses).build()))
+                    .join();
+            await().until(() -> tap.heard.size() >= 2 * vips.size() + 16);
+            long frames = Long.parseLong(net.on(13, "nft list table arp t").replaceAll("(?s).*packets (\\d+).*", "$1"));
+            long seconds = Duration.ofNanos(System.nanoTime() - start).toSeconds() + 1;
+
+            assertThat(tap.heard.stream().limit(2L * vips.size()).map(Tap.Heard::address))
+                    .containsAll(vips);
+            assertThat(frames - 2L * vips.size()).isBetween(16L, 6 * seconds);
         }
     }
 

@@ -59,8 +59,9 @@ class DeadMansSwitchTest {
         "V2, 100, 1000, 4",
         "V2, 255, 1000, 4",
         "V2, 100, 3000, 10",
-        "V3, 100, 100, 1",
-        "V3, 1, 10, 1",
+        "V3, 100, 500, 3",
+        "V3, 100, 100, 2",
+        "V3, 1, 10, 2",
         "V3, 100, 40950, 148"
     })
     void roundsAutomaticLifetimeUpFromMasterDownInterval(
@@ -84,7 +85,7 @@ class DeadMansSwitchTest {
         try (VrrpEngine engine = net.engine(11, listener)) {
             Engines.apply(engine, List.of(spec().v3(TENTH).build())).join();
             awaitMaster(engine);
-            assertThat(shown()).contains("valid_lft 1sec preferred_lft 1sec").doesNotContain("deprecated");
+            assertThat(shown()).containsPattern("valid_lft [12]sec preferred_lft [12]sec").doesNotContain("deprecated");
             await().during(Duration.ofMillis(2_500))
                     .until(() -> net.hasAddress(11, VIP) && !shown().contains("deprecated"));
             assertThat(listener.errors).isEmpty();
@@ -98,7 +99,7 @@ class DeadMansSwitchTest {
             Engines.apply(engine, List.of(spec().v3(TENTH).build())).join();
             awaitMaster(engine);
             Engines.apply(engine, List.of()).join();
-            await().during(Duration.ofMillis(1_200)).until(() -> !net.hasAddress(11, VIP));
+            await().during(Duration.ofMillis(1_500)).until(() -> !net.hasAddress(11, VIP));
         }
     }
 

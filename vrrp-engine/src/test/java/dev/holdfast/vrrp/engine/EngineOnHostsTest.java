@@ -99,8 +99,9 @@ class EngineOnHostsTest extends TwoEngines {
     @Test
     void restoresRemovedAddress() {
         electWithoutRenewals();
+        assertThat(first.restored).isEmpty();
         net.on(11, "ip addr del 10.77.0.100/24 dev eth0");
-        await().until(() -> net.hasAddress(11, VIP));
+        await().until(() -> net.hasAddress(11, VIP) && first.restored.size() == 1);
         assertThat(first.errors)
                 .singleElement()
                 .asString()

@@ -21,6 +21,7 @@ public final class RecordingListener implements EngineListener {
     final Map<VrrpState, Long> enteredAt = new ConcurrentHashMap<>();
 
     final List<String> rivalsGone = new CopyOnWriteArrayList<>();
+    final List<String> restored = new CopyOnWriteArrayList<>();
     final List<String> groups = new CopyOnWriteArrayList<>();
     final List<RejectReason> rejected = new CopyOnWriteArrayList<>();
     final List<String> conflicts = new CopyOnWriteArrayList<>();
@@ -37,6 +38,11 @@ public final class RecordingListener implements EngineListener {
     @Override
     public void rivalGone(InstanceSpec instance) {
         rivalsGone.add(instance.name());
+    }
+
+    @Override
+    public void addressesRestored(InstanceSpec instance) {
+        restored.add(instance.name());
     }
 
     @Override

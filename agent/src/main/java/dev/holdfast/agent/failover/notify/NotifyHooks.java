@@ -79,7 +79,7 @@ public final class NotifyHooks {
 
     /**
      * Queues the hooks for the end of a split-brain, in which a competing MASTER has stepped down. The regular MASTER
-     * hooks are not run again, because they may not be idempotent.
+     * hooks are not run again, because nothing that they have set up on this host was lost.
      */
     public void onRivalGone(NotifyEvent event) {
         NotifyConfig config = hooks.getOrDefault(event.subject(), NotifyConfig.EMPTY);

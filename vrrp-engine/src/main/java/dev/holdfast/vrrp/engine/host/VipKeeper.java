@@ -19,6 +19,15 @@ import java.util.stream.Collectors;
  * retries failed changes, and renews the {@linkplain VipLifetime lifetimes} of the VIPs.
  */
 public final class VipKeeper implements AddressInstaller.Devices {
+    /** What a {@link #repair} has changed for the neighbors, to which the VIPs must then be announced. */
+    public enum Repair {
+        NONE,
+        /** The MAC address of a VIP's interface has changed. */
+        MAC_CHANGED,
+        /** A VIP was missing, and is back. */
+        RESTORED
+    }
+
     private static final long RETRY_NANOS = 1_000_000_000;
 
     private final HostServices services;
@@ -165,12 +174,8 @@ public final class VipKeeper implements AddressInstaller.Devices {
         reportFailures(now, services.addressInstaller().release(this, addresses, isOwner()));
     }
 
-    /**
-     * Reverts the changes that other programs have made to the VIPs, and retries failed changes.
-     *
-     * @return whether the VIPs must be announced, because one was restored or its MAC address has changed
-     */
-    public boolean repair(long now, boolean master) {
+    /** Reverts the changes that other programs have made to the VIPs, and retries failed changes. */
+    public Repair repair(long now, boolean master) {
         retryAtNanos = Long.MAX_VALUE;
         if (spec.promoteSecondaries()) {
             promoteSecondaries(now);
@@ -179,16 +184,17 @@ public final class VipKeeper implements AddressInstaller.Devices {
             return restoreMissing(now);
         }
         removeUnwanted(now);
-        return false;
+        return Repair.NONE;
     }
 
-    /** Adds a MASTER's missing VIPs, and returns whether the VIPs must be announced. */
-    private boolean restoreMissing(long now) {
+    /** Adds a MASTER's missing VIPs. */
+    private Repair restoreMissing(long now) {
         if (now < repairs.nextAtNanos()) {
             // A program that keeps removing the address must not delay the advertisements.
             retryAtNanos = repairs.nextAtNanos();
-            return false;
+            return Repair.NONE;
         }
+        int heldBefore = held().size();
         AddressInstaller.Outcome outcome = services.addressInstaller().acquire(this, all, lifetimeSeconds());
         if (!outcome.added().isEmpty()) {
             reportRestored(now, outcome.added());
@@ -201,7 +207,11 @@ public final class VipKeeper implements AddressInstaller.Devices {
         reportFailures(now, outcome);
         List<Long> previousMacs = announcedMacs;
         announcedMacs = currentMacs();
-        return !outcome.added().isEmpty() || !announcedMacs.equals(previousMacs);
+        // A VIP does not count as added if a renewal has restored it first.
+        if (!outcome.added().isEmpty() || held().size() > heldBefore) {
+            return Repair.RESTORED;
+        }
+        return announcedMacs.equals(previousMacs) ? Repair.NONE : Repair.MAC_CHANGED;
     }
 
     /** Removes the VIPs that are on this host although the instance is not MASTER. */

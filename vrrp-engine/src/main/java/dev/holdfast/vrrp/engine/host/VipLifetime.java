@@ -9,12 +9,26 @@ import dev.holdfast.vrrp.fsm.TimerMath;
  * the agent is killed or hangs.
  */
 final class VipLifetime {
+    /**
+     * All instances renew at multiples of this time, so that the host always has pauses of more than a second between
+     * address events. NTPsec postpones its interface scan by up to two seconds at every event
+     * ({@code process_routing_msgs} in ntp_io.c), so without such pauses it would never listen on a VIP.
+     */
+    private static final long SLOT_NANOS = 4_000_000_000L / 3;
+
     private long renewAtNanos = Long.MAX_VALUE;
     private long renewedAtNanos;
 
     void renewed(long now, InstanceSpec spec) {
         renewedAtNanos = now;
-        renewAtNanos = spec.vipLifetime().isZero() ? Long.MAX_VALUE : now + renewAfterNanos(spec);
+        if (spec.vipLifetime().isZero()) {
+            renewAtNanos = Long.MAX_VALUE;
+        } else if (spec.vipLifetime().toNanos() <= SLOT_NANOS) {
+            renewAtNanos = now + renewAfterNanos(spec);
+        } else {
+            long latest = now + Math.max(renewAfterNanos(spec), SLOT_NANOS);
+            renewAtNanos = latest - Math.floorMod(latest, SLOT_NANOS);
+        }
     }
 
     void released() {

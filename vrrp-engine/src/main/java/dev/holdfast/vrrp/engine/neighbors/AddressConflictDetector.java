@@ -21,8 +21,8 @@ final class AddressConflictDetector {
     /** How long the other host must be silent for a conflict to end. */
     static final long QUIET_NANOS = 3 * PROBE_NANOS + PROBE_NANOS / 2;
 
-    /** How long the answer to a probe may take. */
-    private static final long ANSWER_NANOS = 250_000_000L;
+    /** How long the answer to a probe may take, including the probe's wait in the rate limiter. */
+    private static final long ANSWER_NANOS = 600_000_000L;
 
     /** Two routers that hear each other agree on the MASTER within this many advertisement intervals. */
     private static final int SETTLING_ADVERTISEMENTS = 3;

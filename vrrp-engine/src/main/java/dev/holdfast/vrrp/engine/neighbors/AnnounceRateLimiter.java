@@ -1,17 +1,23 @@
 package dev.holdfast.vrrp.engine.neighbors;
 
 import dev.holdfast.vrrp.engine.loop.Timers;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.net.IpFamily;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Collection;
+import java.util.EnumMap;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.SequencedMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies the host-wide rate limit, and each interface's minimum interval, to the announcements of all instances. An
- * announcement that exceeds a limit is queued and never dropped. Initial announcements are sent before repetitions.
+ * Applies the host-wide rate limits, and each interface's minimum interval, to the announcements and conflict probes of
+ * all instances. One that exceeds a limit is queued and never dropped, and the queues are served by {@link Priority}.
  */
 public final class AnnounceRateLimiter {
     /** The lowest limit. Half of it is available as a burst, which must fit a gratuitous ARP of two frames. */
@@ -19,10 +25,27 @@ public final class AnnounceRateLimiter {
 
     public static final int MAX_PER_SECOND = 100_000;
 
-    /** The default limit, which allows a burst for 250 IPv4 addresses, and is far below the rate limits of switches. */
+    /** The default limit for all frames, which allows a burst for 250 IPv4 addresses. */
     public static final int DEFAULT_PER_SECOND = 1000;
 
-    /** Sends announcements. The methods return the number of frames, or 0 if the announcement is out of date. */
+    /**
+     * The limit for ARP frames, apart from the first announcement of each VIP. With dynamic ARP inspection, Cisco switches
+     * disable a port that sends more than 15 per second, which includes the kernel's own. The limit applies to the whole
+     * host, because VLANs and macvlans share a port.
+     */
+    private static final int ARP_PER_SECOND = 12;
+
+    /** The order in which queued frames are sent. */
+    enum Priority {
+        /** The first announcement of a VIP, without which clients cannot reach it. It is exempt from the ARP limit. */
+        FIRST,
+        /** A response to a change, such as another host's claim. It is not queued a second time while it is waiting. */
+        URGENT,
+        /** A repetition, a refresh or a routine probe. */
+        ROUTINE
+    }
+
+    /** Sends announcements or probes. The methods return the number of frames, or 0 if the announcement is out of date. */
     interface Sender {
         /** Announces an address. */
         int send(VipAddress vip);
@@ -31,25 +54,50 @@ public final class AnnounceRateLimiter {
         int sendQueued(VipAddress vip);
     }
 
-    /** An announcement of one VIP, and the minimum time until the next one on its interface. */
-    record Announcement(Sender sender, VipAddress vip, long intervalNanos) {}
+    /**
+     * An announcement or a probe of one VIP.
+     *
+     * @param intervalNanos the minimum time until the next one on its interface. A user who sets it has chosen the pace, so
+     *     the ARP limit only applies if it is 0
+     */
+    record Announcement(Sender sender, VipAddress vip, long intervalNanos) {
+        static Announcement of(Sender sender, VipAddress vip, InstanceSpec spec) {
+            Duration interval = switch (vip.address().family()) {
+                case IPV4 -> spec.announcements().arpInterval();
+                case IPV6 -> spec.announcements().naInterval();
+            };
+            return new Announcement(sender, vip, interval.toNanos());
+        }
+
+        boolean hasArpLimit() {
+            return intervalNanos == 0 && vip.address().family() == IpFamily.IPV4;
+        }
+    }
 
     private record QueueKey(String interfaceName, IpFamily family) {}
 
     /** The queued announcements of one address family on one interface. */
     private static final class InterfaceQueue {
-        private final ArrayDeque<Announcement> initial = new ArrayDeque<>();
-        private final ArrayDeque<Announcement> repetitions = new ArrayDeque<>();
+        private final Map<Priority, ArrayDeque<Announcement>> byPriority = new EnumMap<>(Priority.class);
         private long freeAtNanos = Long.MIN_VALUE;
 
-        ArrayDeque<Announcement> waiting(boolean isInitial) {
-            return isInitial ? initial : repetitions;
+        ArrayDeque<Announcement> waiting(Priority priority) {
+            return byPriority.computeIfAbsent(priority, _ -> new ArrayDeque<>());
         }
 
-        boolean isEmpty() {
-            return initial.isEmpty() && repetitions.isEmpty();
+        /** Returns the highest priority that has a queued announcement, or null if the queue is empty. */
+        @Nullable
+        Priority next() {
+            for (Priority priority : PRIORITIES) {
+                if (!waiting(priority).isEmpty()) {
+                    return priority;
+                }
+            }
+            return null;
         }
     }
+
+    private static final List<Priority> PRIORITIES = List.of(Priority.values());
 
     /**
      * The time that is reserved for refreshing one address. Refreshes repeat indefinitely, so hundreds of addresses
@@ -59,7 +107,11 @@ public final class AnnounceRateLimiter {
 
     private final Timers.Timer timer;
     private final TokenBucket tokens = new TokenBucket(DEFAULT_PER_SECOND);
-    private final Map<QueueKey, InterfaceQueue> queues = new LinkedHashMap<>();
+    private final TokenBucket arpTokens = new TokenBucket(ARP_PER_SECOND);
+
+    /** A queue moves to the end when it has been served, so that the interfaces take turns. */
+    private final SequencedMap<QueueKey, InterfaceQueue> queues = new LinkedHashMap<>();
+
     private long refreshedUntilNanos = Long.MIN_VALUE;
 
     /** Starts with the default rate limit. */
@@ -80,14 +132,15 @@ public final class AnnounceRateLimiter {
     /**
      * Sends an announcement immediately if the limits allow it, and otherwise queues it. Only a MASTER may call this.
      */
-    void announce(long now, boolean initial, String interfaceName, Announcement announcement) {
+    void announce(long now, Priority priority, String interfaceName, Announcement announcement) {
         InterfaceQueue queue = queues.computeIfAbsent(
                 new QueueKey(interfaceName, announcement.vip().address().family()), _ -> new InterfaceQueue());
-        boolean isNextInLine = initial ? queue.initial.isEmpty() : queue.isEmpty();
-        if (isNextInLine && queue.freeAtNanos <= now && tokens.readyNanos() <= now) {
+        Priority next = queue.next();
+        boolean isNextInLine = next == null || priority.compareTo(next) < 0;
+        if (isNextInLine && readyNanos(queue, priority, announcement) <= now) {
             recordSent(now, queue, announcement, announcement.sender().send(announcement.vip()));
-        } else {
-            queue.waiting(initial).add(announcement);
+        } else if (priority != Priority.URGENT || !queue.waiting(priority).contains(announcement)) {
+            queue.waiting(priority).add(announcement);
             timer.update();
         }
     }
@@ -106,60 +159,75 @@ public final class AnnounceRateLimiter {
     private void recordSent(long now, InterfaceQueue queue, Announcement announcement, int frames) {
         if (frames > 0) {
             tokens.spend(now, frames);
+            if (announcement.hasArpLimit()) {
+                arpTokens.spend(now, frames);
+            }
             queue.freeAtNanos = now + announcement.intervalNanos();
         }
     }
 
-    /** Drops the queued announcements of an instance. */
+    /** Drops the queued announcements of a sender. */
     void forget(Sender sender) {
-        for (InterfaceQueue queue : queues.values()) {
-            queue.initial.removeIf(waiting -> waiting.sender().equals(sender));
-            queue.repetitions.removeIf(waiting -> waiting.sender().equals(sender));
-        }
+        allWaiting().forEach(waiting -> waiting.removeIf(each -> each.sender().equals(sender)));
     }
 
-    /** Returns whether an instance has queued announcements. */
+    /** Drops the queued repetitions of a sender. */
+    void forgetRoutine(Sender sender) {
+        queues.values().forEach(queue -> queue.waiting(Priority.ROUTINE)
+                .removeIf(each -> each.sender().equals(sender)));
+    }
+
+    /** Returns whether a sender has queued announcements. */
     boolean hasQueued(Sender sender) {
-        return queues.values().stream()
-                .anyMatch(queue -> contains(queue.initial, sender) || contains(queue.repetitions, sender));
+        return allWaiting().flatMap(Collection::stream).anyMatch(each -> each.sender()
+                .equals(sender));
     }
 
-    private static boolean contains(Collection<Announcement> queue, Sender sender) {
-        return queue.stream().anyMatch(waiting -> waiting.sender().equals(sender));
+    private Stream<ArrayDeque<Announcement>> allWaiting() {
+        return queues.values().stream().flatMap(queue -> queue.byPriority.values().stream());
+    }
+
+    /** Returns the earliest time at which the limits allow an announcement. */
+    private long readyNanos(InterfaceQueue queue, Priority priority, Announcement announcement) {
+        long ready = Math.max(queue.freeAtNanos, tokens.readyNanos());
+        return priority != Priority.FIRST && announcement.hasArpLimit()
+                ? Math.max(ready, arpTokens.readyNanos())
+                : ready;
+    }
+
+    private long readyNanos(InterfaceQueue queue) {
+        Priority next = queue.next();
+        return next == null
+                ? Long.MAX_VALUE
+                : readyNanos(queue, next, queue.waiting(next).getFirst());
     }
 
     private long deadlineNanos() {
-        long earliestFreeAt = Long.MAX_VALUE;
+        long earliest = Long.MAX_VALUE;
         for (InterfaceQueue queue : queues.values()) {
-            if (!queue.isEmpty()) {
-                earliestFreeAt = Math.min(earliestFreeAt, queue.freeAtNanos);
-            }
+            earliest = Math.min(earliest, readyNanos(queue));
         }
-        return earliestFreeAt == Long.MAX_VALUE ? earliestFreeAt : Math.max(earliestFreeAt, tokens.readyNanos());
+        return earliest;
     }
 
     private void sendDue(long now) {
-        while (tokens.readyNanos() <= now) {
-            InterfaceQueue queue = findReadyQueue(now, /* initial= */ true);
-            boolean initial = queue != null;
-            if (queue == null) {
-                queue = findReadyQueue(now, /* initial= */ false);
-            }
-            if (queue == null) {
-                return;
-            }
-            Announcement waiting = queue.waiting(initial).remove();
-            recordSent(now, queue, waiting, waiting.sender().sendQueued(waiting.vip()));
-        }
+        while (sendNext(now)) {}
     }
 
-    private @Nullable InterfaceQueue findReadyQueue(long now, boolean initial) {
-        for (InterfaceQueue queue : queues.values()) {
-            if (queue.freeAtNanos <= now && !queue.waiting(initial).isEmpty()) {
-                return queue;
+    /** Sends the queued announcement with the highest priority that the limits allow, if there is one. */
+    private boolean sendNext(long now) {
+        for (Priority priority : PRIORITIES) {
+            for (var entry : queues.entrySet()) {
+                InterfaceQueue queue = entry.getValue();
+                if (queue.next() == priority && readyNanos(queue) <= now) {
+                    queues.putLast(entry.getKey(), queue);
+                    Announcement waiting = queue.waiting(priority).remove();
+                    recordSent(now, queue, waiting, waiting.sender().sendQueued(waiting.vip()));
+                    return true;
+                }
             }
         }
-        return null;
+        return false;
     }
 
     /**
@@ -203,9 +271,9 @@ public final class AnnounceRateLimiter {
             return spentUntilNanos + MAX_FRAMES_PER_ANNOUNCEMENT * refillNanosPerFrame - SECOND;
         }
 
-        /** Takes tokens for sent frames. */
+        /** Takes tokens for sent frames. Frames that did not wait for their tokens leave a debt of at most a second. */
         void spend(long now, int frames) {
-            spentUntilNanos = Math.max(spentUntilNanos, now) + frames * refillNanosPerFrame;
+            spentUntilNanos = Math.min(Math.max(spentUntilNanos, now) + frames * refillNanosPerFrame, now + 2 * SECOND);
         }
     }
 }

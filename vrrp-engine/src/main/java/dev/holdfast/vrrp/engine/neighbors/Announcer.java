@@ -1,15 +1,18 @@
 package dev.holdfast.vrrp.engine.neighbors;
 
+import dev.holdfast.vrrp.engine.neighbors.AnnounceRateLimiter.Announcement;
+import dev.holdfast.vrrp.engine.neighbors.AnnounceRateLimiter.Priority;
 import dev.holdfast.vrrp.engine.neighbors.AnnounceSchedule.Due;
 import dev.holdfast.vrrp.engine.netlink.Link;
-import dev.holdfast.vrrp.engine.spec.AnnounceSpec;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.net.IpAddress;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 
 /** Announces an instance's VIPs to the neighbors, at the times that its {@link AnnounceSchedule} determines. */
 public final class Announcer implements AnnounceRateLimiter.Sender {
@@ -38,6 +41,9 @@ public final class Announcer implements AnnounceRateLimiter.Sender {
     private final Owner instance;
     private final AnnounceSchedule schedule;
 
+    /** The VIPs that have had their first announcement since the instance became MASTER. */
+    private final Set<VipAddress> announced = new HashSet<>();
+
     /** The time that the rate limiter has assigned to the pending refresh, or {@link Long#MAX_VALUE} for none. */
     private long refreshAtNanos = Long.MAX_VALUE;
 
@@ -55,16 +61,22 @@ public final class Announcer implements AnnounceRateLimiter.Sender {
 
     /** Starts a burst for newly added addresses. */
     public void start(long now) {
+        // The new bursts replace the queued ones, so a VIP that keeps disappearing cannot make the queue grow.
+        services.rateLimiter().forgetRoutine(this);
         schedule.start(now);
         announceDue(now);
     }
 
     /**
      * Announces again because another host claimed the addresses. The first call after {@link #cancel} acts as a start.
-     * Adds nothing while announcements are queued, so a rival cannot make the queue grow without limit.
+     * While announcements are queued, each VIP is only announced once more, so a rival cannot make the queue grow
+     * without limit.
      */
     public void reannounce(long now) {
         if (services.rateLimiter().hasQueued(this)) {
+            if (instance.isMaster() && instance.spec().announcements().lowerPriorityRepeat() > 0) {
+                announce(now, /* initial= */ true);
+            }
             return;
         }
         schedule.reannounce(now);
@@ -74,6 +86,7 @@ public final class Announcer implements AnnounceRateLimiter.Sender {
     /** Stops all announcements, because the addresses are gone. */
     public void cancel() {
         schedule.cancel();
+        announced.clear();
         refreshAtNanos = Long.MAX_VALUE;
         services.rateLimiter().forget(this);
     }
@@ -107,18 +120,13 @@ public final class Announcer implements AnnounceRateLimiter.Sender {
     }
 
     private void announce(long now, boolean initial) {
-        AnnounceSpec settings = instance.spec().announcements();
         for (VipAddress vip : instance.addresses()) {
-            long interval = switch (vip.address().family()) {
-                case IPV4 -> settings.arpInterval().toNanos();
-                case IPV6 -> settings.naInterval().toNanos();
-            };
+            Priority priority = Priority.ROUTINE;
+            if (initial) {
+                priority = announced.add(vip) ? Priority.FIRST : Priority.URGENT;
+            }
             services.rateLimiter()
-                    .announce(
-                            now,
-                            initial,
-                            instance.spec().deviceOf(vip),
-                            new AnnounceRateLimiter.Announcement(this, vip, interval));
+                    .announce(now, priority, instance.spec().deviceOf(vip), Announcement.of(this, vip, instance.spec()));
         }
     }
 

@@ -71,6 +71,9 @@ public record InstanceSpec(
         boolean v3ChecksumAsV2,
         int number,
         Optional<VirtualMac> virtualMac) {
+
+    /** The automatic VIP lifetime at the default advertisement interval. */
+    private static final long USUAL_VIP_LIFETIME_SECONDS = 4;
     public InstanceSpec {
         addresses = List.copyOf(addresses);
         excludedAddresses = List.copyOf(excludedAddresses);
@@ -149,11 +152,13 @@ public record InstanceSpec(
 
     /**
      * Returns the default VIP lifetime, which is Master_Down_Interval rounded up to whole seconds. A MASTER that has
-     * crashed or hangs then loses its VIPs at about the time that another router takes over.
+     * crashed or hangs then loses its VIPs at about the time that another router takes over. A lifetime below the
+     * usual four seconds is extended by one, so that faster advertisements do not require more frequent renewals.
      */
     public static Duration automaticVipLifetime(VrrpVersion version, int priority, Duration advertisementInterval) {
         long nanos = TimerMath.masterDownNanos(version, priority, advertisementInterval.toNanos());
-        return Duration.ofSeconds(Math.ceilDiv(nanos, 1_000_000_000L));
+        long seconds = Math.ceilDiv(nanos, 1_000_000_000L);
+        return Duration.ofSeconds(seconds < USUAL_VIP_LIFETIME_SECONDS ? seconds + 1 : seconds);
     }
 
     /** Returns a builder with the defaults: version 2, IPv4 multicast, priority 100, a 1 s interval, and preemption. */

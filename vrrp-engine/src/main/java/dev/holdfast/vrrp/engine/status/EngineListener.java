@@ -39,6 +39,12 @@ public interface EngineListener {
      */
     default void rivalGone(InstanceSpec instance) {}
 
+    /**
+     * Called after a MASTER has restored a VIP that had disappeared. The kernel has deleted the routes that used the VIP
+     * as their source, and the engine does not restore those.
+     */
+    default void addressesRestored(InstanceSpec instance) {}
+
     /** Called after the members of a sync group have changed its state. A group that is removed enters INIT. */
     default void groupChanged(String group, VrrpState from, VrrpState to) {}
 

@@ -36,6 +36,11 @@ public record SafeListener(EngineListener delegate) implements EngineListener {
     }
 
     @Override
+    public void addressesRestored(InstanceSpec instance) {
+        safely(() -> delegate.addressesRestored(instance));
+    }
+
+    @Override
     public void groupChanged(String group, VrrpState from, VrrpState to) {
         safely(() -> delegate.groupChanged(group, from, to));
     }
