@@ -276,7 +276,9 @@ final class Converter {
         writer.open("vrrp");
         version.ifPresent(number -> writer.put("version", number));
         startupDelay.ifPresent(time -> writer.put("startup-delay", time));
-        writeScriptWriters(writer);
+        // Without enable_script_security, keepalived runs even world-writable scripts as root. That is not carried
+        // over.
+        scriptWriters.ifPresent(writers -> writer.put("script-writers", writers));
         interfaceDelays.write(writer);
         InstanceSection.Globals globals = new InstanceSection.Globals(
                 version.map(Item::rendered).orElse("2"), protocol, garp, garpGroups, group4, group6);
@@ -288,22 +290,5 @@ final class Converter {
         writer.comment("swarm.enabled = false");
         writer.close();
         return writer;
-    }
-
-    /**
-     * Writes {@code script-writers}. Without {@code enable_script_security}, keepalived runs scripts that any user can
-     * modify.
-     */
-    private void writeScriptWriters(HoconWriter writer) {
-        boolean runsScripts = !scripts.isEmpty()
-                || instances.values().stream().anyMatch(InstanceSection::hasHooks)
-                || groups.values().stream().anyMatch(GroupSection::hasHooks);
-        if (scriptWriters.isPresent()) {
-            writer.put("script-writers", scriptWriters.get());
-        } else if (runsScripts) {
-            writer.comment("This matches keepalived without enable_script_security. The value root is safer.");
-            writer.put(
-                    "script-writers", new Item("everybody", new Source(Position.of(file), "enable_script_security")));
-        }
     }
 }

@@ -35,10 +35,6 @@ final class GroupSection extends NamedSection {
         readAll(section);
     }
 
-    boolean hasHooks() {
-        return !hooks.isEmpty();
-    }
-
     @Override
     boolean read(Statement statement, String label, Source source) {
         if (hooks.read(statement, label) || tracks.read(statement, label)) {

@@ -74,10 +74,6 @@ final class InstanceSection extends NamedSection {
         readAll(section);
     }
 
-    boolean hasHooks() {
-        return !hooks.isEmpty();
-    }
-
     @Override
     boolean read(Statement statement, String label, Source source) {
         String keyword = statement.keyword();

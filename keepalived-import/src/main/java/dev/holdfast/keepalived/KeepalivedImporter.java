@@ -119,11 +119,13 @@ public final class KeepalivedImporter {
         return HoconLoader.kernelHostName().replaceFirst("\\..*", "");
     }
 
-    /** Validates a conversion, and adds warnings about local scripts that would interfere with Holdfast. */
+    /** Validates a conversion, and adds warnings about local scripts that are unsafe or would interfere with Holdfast. */
     private static ImportResult validateWithScripts(ConversionResult conversion) throws ConfigException {
         LoadedConfig loaded = loadForAnyHost(conversion);
         Stream<ConfigWarning> scriptWarnings = ConfigHostChecks.run(loaded, Host.ofThisHost()).stream()
-                .filter(warning -> warning.isError() || warning.reason() == WarningReason.SCRIPT_NOT_RUN);
+                .filter(warning -> warning.isError()
+                        || warning.reason() == WarningReason.SCRIPT_NOT_RUN
+                        || warning.reason() == WarningReason.SCRIPT_WRITABLE_BY_OTHERS);
         return new ImportResult(
                 conversion.hocon(),
                 Stream.concat(loaded.warnings().stream(), scriptWarnings).toList());

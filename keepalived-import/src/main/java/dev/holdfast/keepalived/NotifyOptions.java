@@ -49,10 +49,6 @@ final class NotifyOptions {
         }
     }
 
-    boolean isEmpty() {
-        return hooks.isEmpty();
-    }
-
     void write(HoconWriter writer) {
         if (hooks.isEmpty()) {
             return;

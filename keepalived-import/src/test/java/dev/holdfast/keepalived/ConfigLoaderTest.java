@@ -64,6 +64,30 @@ class ConfigLoaderTest {
     }
 
     @Test
+    void importKeepsSafeDefaultAndPrintsChmodForWorldWritableHook(@TempDir Path directory) throws Exception {
+        Path hooks = Files.createDirectory(directory.resolve("hooks"));
+        Path hook = Files.writeString(hooks.resolve("up.sh"), "#!/bin/sh\n");
+        Files.setPosixFilePermissions(hooks, PosixFilePermissions.fromString("rwxrwxrwx"));
+        Files.setPosixFilePermissions(hook, PosixFilePermissions.fromString("rwxrwxrwx"));
+        Path file = Files.writeString(directory.resolve("keepalived.conf"), """
+                vrrp_instance A {
+                  interface lo
+                  virtual_router_id 1
+                  virtual_ipaddress { 10.0.0.1 }
+                  notify_master %s root
+                }
+                """.formatted(hook));
+
+        KeepalivedImporter.ImportResult imported = KeepalivedImporter.importFile(file, "a");
+
+        assertThat(imported.hocon()).doesNotContain("script-writers");
+        assertThat(imported.warnings())
+                .singleElement()
+                .asString()
+                .contains("is not run as root", "sudo chmod o-w " + hooks + "; sudo chmod o-w " + hook);
+    }
+
+    @Test
     void rejectsForcingCheckInKeepalivedConf(@TempDir Path directory) throws IOException {
         Path script =
                 Files.writeString(directory.resolve("heal.sh"), "#!/bin/sh\ndocker swarm init --force-new-cluster");

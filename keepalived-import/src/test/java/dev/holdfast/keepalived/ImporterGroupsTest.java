@@ -93,7 +93,7 @@ class ImporterGroupsTest {
     }
 
     private static Hook hook(String... argv) {
-        return new Hook(Command.of(argv), Optional.empty(), Optional.empty(), ScriptWritePolicy.EVERYBODY);
+        return new Hook(Command.of(argv), Optional.empty(), Optional.empty(), ScriptWritePolicy.GROUP);
     }
 
     @Test

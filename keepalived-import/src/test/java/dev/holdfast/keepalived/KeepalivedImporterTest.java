@@ -176,7 +176,7 @@ class KeepalivedImporterTest {
                 .returns(false, ScriptConfig::reverse)
                 .returns(ScriptConfig.Init.UNKNOWN, ScriptConfig::init)
                 .returns(Optional.of("root"), ScriptConfig::user)
-                .returns(ScriptWritePolicy.EVERYBODY, ScriptConfig::writers);
+                .returns(ScriptWritePolicy.GROUP, ScriptConfig::writers);
         assertThat(vrrp.instances().getFirst().track().scripts())
                 .containsExactly(new TrackerReference("apiserver", 0, false));
     }
@@ -517,7 +517,7 @@ class KeepalivedImporterTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"enable_script_security, ROOT", "vrrp_version 2, EVERYBODY"})
+    @CsvSource({"enable_script_security, ROOT", "vrrp_version 2, GROUP"})
     void derivesWritePolicyFromScriptSecurity(String line, ScriptWritePolicy writers) throws ConfigException {
         VrrpConfig vrrp = load("global_defs {\n" + line + "\n}\nvrrp_script a {\nscript /bin/a\n}\n"
                         + INSTANCE.formatted("track_script {\na\n}\nnotify /bin/n"))

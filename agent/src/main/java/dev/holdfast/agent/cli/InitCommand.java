@@ -205,7 +205,10 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
                             + " addresses, routes or rules on this host. Holdfast does not"
                             + " support these, so they will be lost when keepalived stops.");
         }
-        boolean switchRecommended = !hasErrors && !usesUnsupportedFeatures;
+        // keepalived runs a script that any user can change, whereas Holdfast would skip it or count it as failed.
+        boolean hasUnsafeScript = imported.warnings().stream()
+                .anyMatch(warning -> warning.reason() == ConfigWarning.WarningReason.SCRIPT_WRITABLE_BY_OTHERS);
+        boolean switchRecommended = !hasErrors && !usesUnsupportedFeatures && !hasUnsafeScript;
         return offerSwitchFromKeepalived(parsed, file, switchRecommended);
     }
 

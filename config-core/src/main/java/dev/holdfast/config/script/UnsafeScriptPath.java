@@ -73,10 +73,21 @@ public record UnsafeScriptPath(Path path, ScriptWritePolicy writers, String desc
 
     /** Returns the unsafe path that the most users can change; empty if only root can change what the command runs. */
     public static Optional<UnsafeScriptPath> find(Command command) {
-        return listPrograms(command)
+        List<UnsafeScriptPath> paths = listPrograms(command)
                 .flatMap(program -> withInterpreters(program, MAX_INTERPRETERS))
                 .flatMap(UnsafeScriptPath::checkPathComponents)
-                .max(Comparator.comparing(UnsafeScriptPath::writers));
+                .toList();
+        // Each path that any user can change keeps the command from running, so the remedy covers all of them.
+        String remedies = paths.stream()
+                .filter(path -> path.writers() == ScriptWritePolicy.EVERYBODY)
+                .map(UnsafeScriptPath::remedy)
+                .distinct()
+                .collect(Collectors.joining("; "));
+        return paths.stream()
+                .max(Comparator.comparing(UnsafeScriptPath::writers))
+                .map(worst -> remedies.isEmpty()
+                        ? worst
+                        : new UnsafeScriptPath(worst.path(), worst.writers(), worst.description(), remedies));
     }
 
     /**
