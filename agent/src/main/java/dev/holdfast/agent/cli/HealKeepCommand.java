@@ -59,7 +59,9 @@ record HealKeepCommand(Output output) implements Subcommand {
     static String describe(KeepRequests.Effect effect) {
         String kept = TextFormat.joinWithAnd(effect.kept());
         String discarded = TextFormat.joinWithAnd(effect.discarded());
-        return "The Swarm keeps the services, secrets, configs and networks of " + kept + ".\n"
+        String differences = TextFormat.joinWithAnd(effect.differences());
+        return (differences.isEmpty() ? "" : "The two sides differ in " + differences + ".\n")
+                + "The Swarm keeps the services, secrets, configs and networks of " + kept + ".\n"
                 + (effect.forces() ? kept + " has no leader, so it forces a new cluster and restarts Docker.\n" : "")
                 + "Changes that were made only on " + discarded + " are discarded, and the tasks there restart.\n";
     }

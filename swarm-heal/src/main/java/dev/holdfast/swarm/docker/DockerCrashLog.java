@@ -1,6 +1,9 @@
 package dev.holdfast.swarm.docker;
 
 import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.ConnectionFault;
+import dev.holdfast.swarm.core.cluster.DockerFault;
+import dev.holdfast.swarm.core.cluster.DockerReplies;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -8,6 +11,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Finds out from the systemd journal, if there is one, why the Docker daemon exited. A daemon with corrupt Swarm
@@ -17,6 +22,7 @@ import java.util.regex.Pattern;
  * poll gets the cached result. Thread-safe.
  */
 final class DockerCrashLog {
+    private static final Logger LOG = LoggerFactory.getLogger(DockerCrashLog.class);
 
     /** Prints only the daemon's own output. With the journald log driver, containers log under the same unit. */
     private static final List<String> JOURNAL_COMMAND = List.of(
@@ -52,17 +58,35 @@ final class DockerCrashLog {
     }
 
     /**
+     * Returns the replies of a daemon that is not running. They are public, and a line of Docker's log can quote anything,
+     * such as a proxy's password, so they name only the known fault that the line shows.
+     */
+    DockerReplies explainOutage(String detail) {
+        Optional<String> line = crashCause();
+        String hint = line.isPresent() ? "; it has crashed, see sudo journalctl -u docker" : "";
+        return new DockerReplies(
+                new ApiReply.Failed<>(ConnectionFault.NOT_RUNNING, detail + hint),
+                new ApiReply.NotSent<>(),
+                line.flatMap(DockerFault::fromMessage));
+    }
+
+    /**
      * Returns the cached cause of the crash, if there is one. This method never blocks; it refreshes a stale cache
      * in the background.
      */
-    Optional<String> crashCause() {
+    private Optional<String> crashCause() {
         boolean cacheExpired = System.nanoTime() - lastReadNanos >= READ_INTERVAL.toNanos();
         if (cacheExpired && reading.compareAndSet(false, true)) {
             Thread.ofVirtual().name("docker-log").start(() -> {
                 try {
-                    cause = HostCommand.run(command, TIMEOUT) instanceof ApiReply.Ok<HostCommand.Exit>(var exit)
-                            ? findCrashLine(exit.output())
-                            : Optional.empty();
+                    Optional<String> found =
+                            HostCommand.run(command, TIMEOUT) instanceof ApiReply.Ok<HostCommand.Exit>(var exit)
+                                    ? findCrashLine(exit.output())
+                                    : Optional.empty();
+                    if (cause.isEmpty()) {
+                        found.ifPresent(line -> LOG.warn("Swarm: Docker has crashed. Its log ends with: {}", line));
+                    }
+                    cause = found;
                 } finally {
                     lastReadNanos = System.nanoTime();
                     reading.set(false);

@@ -96,8 +96,9 @@ public final class DockerSwarmGateway implements SwarmGateway {
         }
         ApiReply<SwarmInfo> info = reply.flatMap(DockerSwarmGateway::parseInfo);
         if (info instanceof ApiReply.Failed<SwarmInfo>(ConnectionFault fault, String detail)) {
-            String fullDetail = fault == ConnectionFault.NOT_RUNNING ? appendCrashCause(detail) : detail;
-            return new DockerReplies(new ApiReply.Failed<>(fault, fullDetail), new ApiReply.NotSent<>());
+            return fault == ConnectionFault.NOT_RUNNING
+                    ? crashLog.explainOutage(detail)
+                    : new DockerReplies(info, new ApiReply.NotSent<>());
         }
         crashLog.reset();
         if (info instanceof ApiReply.Ok<SwarmInfo>(SwarmInfo swarm) && canListNodes(swarm)) {
@@ -109,11 +110,6 @@ public final class DockerSwarmGateway implements SwarmGateway {
     private void cacheDaemonSettings(JsonNode info) {
         dataRoot = nonEmpty(text(info, "DockerRootDir")).or(this::dataRoot);
         liveRestore = info.path("LiveRestoreEnabled").asBoolean();
-    }
-
-    private String appendCrashCause(String detail) {
-        Optional<String> cause = crashLog.crashCause();
-        return cause.isPresent() ? detail + "; its log ends with: " + cause.get() : detail;
     }
 
     /**

@@ -33,8 +33,9 @@ public final class KeepRequests {
      * @param kept the hosts whose state is kept
      * @param discarded the other managers, including those that are unreachable
      * @param forces whether the chosen host has no leader, and so has to force a new cluster
+     * @param differences the objects that differ, if this host has compared the sides. Unlike the status, this names secrets
      */
-    public record Effect(List<String> kept, List<String> discarded, boolean forces) {}
+    public record Effect(List<String> kept, List<String> discarded, boolean forces, List<String> differences) {}
 
     private record Choice(Decision decision, Effect effect) {}
 
@@ -132,7 +133,10 @@ public final class KeepRequests {
             throw new RefusedException("there is nothing to choose: " + kept.host()
                     + " blocks no manager, and no other side of the Swarm responds");
         }
-        return new Choice(decision, new Effect(List.copyOf(keptHosts), List.copyOf(discarded), decision.forces()));
+        List<String> differences =
+                current.transientState().quarantine().state().situation().differences();
+        return new Choice(
+                decision, new Effect(List.copyOf(keptHosts), List.copyOf(discarded), decision.forces(), differences));
     }
 
     /** Forces a new cluster, once, if an operator has chosen this node's state while it had no leader. */

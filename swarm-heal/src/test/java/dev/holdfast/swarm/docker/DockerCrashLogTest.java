@@ -3,6 +3,8 @@ package dev.holdfast.swarm.docker;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.core.cluster.DockerFault;
+import dev.holdfast.swarm.core.cluster.SwarmClassifier;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -60,12 +62,21 @@ class DockerCrashLogTest {
     }
 
     @Test
-    void readsLogInBackgroundAndToleratesMissingCommand() {
+    void readsLogInBackgroundAndReportsFaultWithoutQuotingIt() {
         DockerCrashLog log = new DockerCrashLog(List.of("sh", "-c", "cat <<'END'\n" + PANIC + "\nEND"));
-        Awaitility.await()
+        SwarmSnapshot snapshot = Awaitility.await()
                 .atMost(Duration.ofSeconds(60))
-                .untilAsserted(() -> assertThat(log.crashCause()).contains(PANIC));
-        log.reset();
-        assertThat(new DockerCrashLog(List.of("/no/such/program")).crashCause()).isEmpty();
+                .until(
+                        () -> SwarmClassifier.classify(log.explainOutage("no socket"), 0),
+                        each -> each.hasFault(DockerFault.RAFT_STATE_DAMAGED));
+        assertThat(snapshot.toString()).contains("journalctl -u docker").doesNotContain("tocommit");
+    }
+
+    @Test
+    void toleratesMissingCommand() {
+        assertThat(new DockerCrashLog(List.of("/no/such/program"))
+                        .explainOutage("no socket")
+                        .crashFault())
+                .isEmpty();
     }
 }

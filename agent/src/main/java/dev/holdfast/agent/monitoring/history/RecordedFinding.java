@@ -2,10 +2,12 @@ package dev.holdfast.agent.monitoring.history;
 
 import dev.holdfast.agent.monitoring.problems.Problem;
 import dev.holdfast.agent.runtime.text.Printable;
+import dev.holdfast.swarm.core.cluster.SwarmInventory;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -47,6 +49,13 @@ record RecordedFinding(String code, String subject, Map<String, Object> values, 
                 .withoutRemedy();
         if (!Problem.hasKnownCode(code)) {
             finding = finding.with("title", "Another version of Holdfast reported " + code + " for " + subject);
+        }
+        // The history is public, and a stored entry may be older than the rule that only root sees the names of secrets.
+        if (values.get("differences") instanceof List<?> differences) {
+            finding = finding.with(
+                    "differences",
+                    SwarmInventory.withoutSecretNames(
+                            differences.stream().map(String::valueOf).toList()));
         }
         return host.map(finding::asLocal).orElse(finding);
     }

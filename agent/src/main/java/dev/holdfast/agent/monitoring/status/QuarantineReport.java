@@ -12,7 +12,7 @@ import java.util.Optional;
  *
  * @param state why the quarantine has not ended
  * @param blocked the managers that the host blocks from its Swarm port
- * @param differences the objects that differ between the two sides
+ * @param differences the objects that differ between the two sides, with secrets only as a number
  * @param splitServices the stateful services that run on a different host on each side
  */
 public record QuarantineReport(
@@ -26,7 +26,7 @@ public record QuarantineReport(
                                 .map(OldManager::host)
                                 .sorted()
                                 .toList(),
-                        Excerpt.of(situation.differences()),
+                        situation.publicDifferences(),
                         Excerpt.of(situation.splitServices())))
                 .filter(_ -> situation.kind() != Situation.Kind.NONE);
     }

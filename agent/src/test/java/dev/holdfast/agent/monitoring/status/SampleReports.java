@@ -190,7 +190,7 @@ final class SampleReports {
                         Optional.of("a detail"),
                         List.of(Recovery.Phase.SNAPSHOT))),
                 Optional.of(new QuarantineReport(
-                        Situation.Kind.DIVERGED, List.of("cube02"), List.of("secret password"), List.of("db"))),
+                        Situation.Kind.DIVERGED, List.of("cube02"), List.of("1 secret"), List.of("db"))),
                 List.of(new SwarmReport.Repair("rejoin", plan("would-leave"))),
                 Map.of("witness-unreachable", 3L),
                 Optional.of(services()),

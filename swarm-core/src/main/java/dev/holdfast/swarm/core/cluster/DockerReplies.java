@@ -9,8 +9,14 @@ import java.util.Optional;
  *
  * @param info the response to {@code GET /info}
  * @param nodes the response to {@code GET /nodes}, which succeeds only on a manager of a Swarm that has a leader
+ * @param crashFault the known fault that Docker's log shows, if the daemon has crashed
  */
-public record DockerReplies(ApiReply<SwarmInfo> info, ApiReply<List<SwarmNode>> nodes) {
+public record DockerReplies(
+        ApiReply<SwarmInfo> info, ApiReply<List<SwarmNode>> nodes, Optional<DockerFault> crashFault) {
+
+    public DockerReplies(ApiReply<SwarmInfo> info, ApiReply<List<SwarmNode>> nodes) {
+        this(info, nodes, Optional.empty());
+    }
 
     /**
      * The {@code Swarm} section of {@code GET /info}. The strings are as Docker sends them, and may be empty.

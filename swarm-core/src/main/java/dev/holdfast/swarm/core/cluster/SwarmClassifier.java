@@ -56,7 +56,7 @@ public final class SwarmClassifier {
             case ApiReply.Ok<SwarmInfo>(SwarmInfo info) ->
                 new SwarmClassifier(info, observedNanos).classifyNode(replies.nodes());
             case ApiReply.Failed<SwarmInfo>(ConnectionFault fault, String detail) ->
-                dockerDown(fault, "Docker " + fault.label() + ": " + detail, observedNanos);
+                dockerDown(fault, "Docker " + fault.label() + ": " + detail, replies.crashFault(), observedNanos);
             case ApiReply.Refused<SwarmInfo>(int status, String message) ->
                 dockerDown(
                         ConnectionFault.NOT_UNDERSTOOD,
@@ -197,6 +197,11 @@ public final class SwarmClassifier {
     }
 
     private static SwarmSnapshot dockerDown(ConnectionFault fault, String detail, long observedNanos) {
+        return dockerDown(fault, detail, /* crashFault= */ Optional.empty(), observedNanos);
+    }
+
+    private static SwarmSnapshot dockerDown(
+            ConnectionFault fault, String detail, Optional<DockerFault> crashFault, long observedNanos) {
         return new SwarmSnapshot(
                 SwarmState.DOCKER_DOWN,
                 detail,
@@ -207,7 +212,7 @@ public final class SwarmClassifier {
                 /* nodes= */ List.of(),
                 /* cluster= */ Optional.empty(),
                 observedNanos,
-                DockerFault.fromMessage(detail),
+                crashFault.or(() -> DockerFault.fromMessage(detail)),
                 SwarmSnapshot.LocalState.OTHER);
     }
 

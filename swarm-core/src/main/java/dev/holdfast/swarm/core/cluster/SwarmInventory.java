@@ -33,6 +33,21 @@ public record SwarmInventory(List<Item> items) {
     }
 
     /**
+     * Returns the {@linkplain Item#displayName display names} with those of secrets replaced by their number. Only root
+     * may see the name of a secret, so apply this to whatever can reach the status, the history or an alert.
+     */
+    public static List<String> withoutSecretNames(List<String> displayNames) {
+        List<String> others = displayNames.stream()
+                .filter(name -> !name.startsWith("secret "))
+                .toList();
+        int secrets = displayNames.size() - others.size();
+        return secrets == 0
+                ? others
+                : Stream.concat(others.stream(), Stream.of(secrets + (secrets == 1 ? " secret" : " secrets")))
+                        .toList();
+    }
+
+    /**
      * Returns the objects that the other inventory lacks or has with a different spec. There is no way to tell which
      * spec is newer, because each new leader resets the {@code UpdatedAt} of services
      * ({@code Allocator.allocateServices} in SwarmKit writes them back to the store), and because the hosts' clocks may

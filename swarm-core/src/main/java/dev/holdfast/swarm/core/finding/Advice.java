@@ -107,7 +107,7 @@ public final class Advice {
                     case LIVE_RESTORE ->
                         "Set \"live-restore\": false in /etc/docker/daemon.json, and run sudo systemctl reload docker.";
                     case OBJECTS_WOULD_BE_LOST, SPLIT_BRAIN_HAS_QUORUM, SPLIT_BRAIN_TIED ->
-                        "Do not deploy or change anything yet. Compare the output of sudo docker node ls and sudo docker service ls on both leaders. If both keep leading, choose the side to keep, and rejoin the other side's hosts to it.";
+                        "Do not deploy or change anything yet. Compare the output of sudo docker node ls, sudo docker service ls and sudo docker secret ls on both leaders. If both keep leading, choose the side to keep, and rejoin the other side's hosts to it.";
                     default -> null;
                 });
     }

@@ -44,7 +44,7 @@ public final class QuarantineFindings {
         return Finding.of(FindingCode.SWARM_DIVERGED, Finding.SWARM)
                 .with("hosts", situation.hosts())
                 .with("otherHost", situation.hosts().getFirst())
-                .with("differences", Excerpt.of(situation.differences()))
+                .with("differences", situation.publicDifferences())
                 .with("splitServices", Excerpt.of(situation.splitServices()))
                 .with("obstacle", situation.obstacle());
     }

@@ -1,5 +1,7 @@
 package dev.holdfast.swarm.core.quarantine;
 
+import dev.holdfast.swarm.core.cluster.Excerpt;
+import dev.holdfast.swarm.core.cluster.SwarmInventory;
 import dev.holdfast.swarm.core.reason.LabeledEnum;
 import java.util.List;
 import java.util.Optional;
@@ -9,7 +11,8 @@ import java.util.stream.Stream;
  * Why a quarantine has not ended, for the status and the alerts.
  *
  * @param hosts the hosts on the other side, or the blocked ones if no other side is known
- * @param differences the objects that differ between the two sides
+ * @param differences the objects that differ between the two sides, including the names of secrets, which only root
+ *     may see
  * @param splitServices the stateful services that run on a different host on each side
  * @param obstacle why the agent may not resolve the situation by itself
  */
@@ -52,7 +55,12 @@ public record Situation(
         return new Situation(kind, hosts, List.of(), List.of(), Optional.empty());
     }
 
-    /** Returns a sentence for the log and the journal. */
+    /** Returns the differences for the status and the alerts, which are public. */
+    public List<String> publicDifferences() {
+        return Excerpt.of(SwarmInventory.withoutSecretNames(differences));
+    }
+
+    /** Returns a sentence for the log and the journal, which only root can read. */
     public String describe() {
         String names = String.join(", ", hosts);
         return switch (kind) {
@@ -61,12 +69,12 @@ public record Situation(
             case UNVERIFIED -> "the quarantine continues, although the Swarm port is open on " + names;
             case COMPARING -> "the quarantine has found another leader on the side of " + names;
             case MERGING -> "the two sides of the quarantine are being merged";
-            case DIVERGED, UNDECIDED ->
-                "the quarantine needs an operator's choice between this host and " + names
-                        + Stream.concat(differences.stream(), splitServices.stream())
-                                .findFirst()
-                                .map(first -> ", which differ in " + first + ", for example")
-                                .orElse("");
+            case DIVERGED, UNDECIDED -> {
+                List<String> all = Stream.concat(differences.stream(), splitServices.stream())
+                        .toList();
+                yield "the quarantine needs an operator's choice between this host and " + names
+                        + (all.isEmpty() ? "" : ", which differ in " + Excerpt.join(", ", all));
+            }
             case NEWER_LOG -> "the quarantine continues, because the Raft log is newer on " + names;
             case RECORD_LOST -> "the quarantine's record was unreadable, and these addresses stay blocked: " + names;
         };

@@ -201,7 +201,10 @@ public final class RejoinRule implements Rule {
         }
         String names = Excerpt.join(
                 ", ",
-                lost.stream().map(SwarmInventory.Item::displayName).distinct().toList());
+                SwarmInventory.withoutSecretNames(lost.stream()
+                        .map(SwarmInventory.Item::displayName)
+                        .distinct()
+                        .toList()));
         if (localIsOlder) {
             return Optional.of(new Plan.Refuse(Reason.OBJECTS_WOULD_BE_LOST, names));
         }

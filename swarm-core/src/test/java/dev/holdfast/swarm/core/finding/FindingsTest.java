@@ -12,11 +12,20 @@ import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.gate.Gate;
 import dev.holdfast.swarm.core.gate.Round;
 import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.quarantine.Baseline;
+import dev.holdfast.swarm.core.quarantine.Quarantine;
+import dev.holdfast.swarm.core.quarantine.QuarantineState;
+import dev.holdfast.swarm.core.quarantine.Situation;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.rules.Rules;
+import dev.holdfast.swarm.core.world.Observation;
+import dev.holdfast.swarm.core.world.QuarantineTracking;
 import dev.holdfast.swarm.core.world.Query;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -52,6 +61,27 @@ class FindingsTest {
                 .runSeconds(GRACE_PERIOD_SECONDS + 30)
                 .runRound();
         assertThat(Findings.of(round, HOST)).isEmpty();
+    }
+
+    @Test
+    void namesDifferingSecretsOnlyInLog() {
+        Situation situation = new Situation(
+                Situation.Kind.DIVERGED,
+                List.of("cube02"),
+                List.of("secret api_key", "secret db_password", "service secret"),
+                List.of(),
+                Optional.empty());
+        QuarantineState state =
+                new QuarantineState(Quarantine.NONE, Map.of(), Optional.empty(), situation, Optional.empty());
+        WorldBuilder builder = new WorldBuilder()
+                .apply(new Observation.QuarantineChanged(
+                        new QuarantineTracking(state, Baseline.UNKNOWN, Quarantine.NONE, Optional.empty())));
+
+        Finding finding = QuarantineFindings.of(builder.world()).getFirst();
+
+        assertThat(finding.text()).contains("differ in service secret and 2 secrets.");
+        assertThat(finding.toString()).doesNotContain("api_key", "db_password");
+        assertThat(situation.describe()).contains("api_key", "db_password");
     }
 
     /** A new leader lists a node as UNKNOWN until its first heartbeat. That is not a failure of the node. */

@@ -438,6 +438,18 @@ class RejoinRuleTest {
     }
 
     @Test
+    void countsSecretsThatWouldBeLostWithoutNamingThem() {
+        givenNode(SwarmState.HAS_LEADER, Kind.UNREACHABLE, /* ownEpoch= */ 0, /* peerEpoch= */ 1);
+        SwarmInventory objects = new SwarmInventory(List.of(
+                new SwarmInventory.Item("secret", "x1", "root_password", ""),
+                new SwarmInventory.Item("service", "s1", "web", "")));
+        builder.stub(new Query.ListSwarmObjects(), new ApiReply.Ok<>(objects));
+        assertThat(builder.runSeconds(GRACE_SECONDS).plan(Rules.REJOIN).explanation())
+                .contains("service web, 1 secret")
+                .doesNotContain("root_password");
+    }
+
+    @Test
     void restartsGracePeriodWhenForkLosesLeader() {
         givenNode(SwarmState.HAS_LEADER, Kind.MANAGER_NOT_IN_RAFT, /* ownEpoch= */ 0, /* peerEpoch= */ 1);
         builder.withRejoinMode(RejoinMode.FORCE);

@@ -1,0 +1,17 @@
+package dev.holdfast.agent.monitoring.history;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.swarm.core.finding.FindingCode;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class RecordedFindingTest {
+    @Test
+    void hidesStoredNamesOfSecrets() {
+        Finding stored = Finding.of(FindingCode.SWARM_DIVERGED, Finding.SWARM)
+                .with("differences", List.of("secret db_password", "service web"));
+        assertThat(RecordedFinding.of(stored).toFinding().text()).contains("differ in service web and 1 secret.");
+    }
+}
