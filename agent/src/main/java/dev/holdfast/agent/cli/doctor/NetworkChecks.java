@@ -18,7 +18,6 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -60,10 +59,8 @@ record NetworkChecks(
             checkInterface(spec, interfaces, virtualAddresses);
             results.addCheck(OtherRoutersCheck.checkRunningKeepalived(spec, runningKeepalived));
             results.addCheck(OtherRoutersCheck.checkEnabledKeepalived(spec, enabledKeepalived));
-            for (InterfaceInfo nic : interfacesOf(spec, interfaces)) {
-                checkNetworkd(spec, nic);
-            }
         }
+        interfaces.forEach(nic -> checkNetworkd(nic, specs));
         for (var segment : groupMulticastInstances(specs, interfaces).entrySet()) {
             checkAdvertisements(segment.getKey(), segment.getValue());
         }
@@ -103,16 +100,21 @@ record NetworkChecks(
         results.addCheck(SystemSettingsCheck.checkSysctls(spec, HostInspector::readSysctl));
     }
 
-    private void checkNetworkd(InstanceSpec spec, InterfaceInfo nic) {
-        // Check only VIPs without a lifetime. networkd treats an address with a lifetime as a DHCP lease, which the
-        // suggested KeepConfiguration=static would not preserve.
-        if (!spec.vipLifetime().isZero()) {
-            return;
-        }
-        Optional<HostInspector.NetworkdFiles> files = host.readNetworkdFiles(nic.index());
-        if (files.isPresent()) {
-            results.addCheck(SystemSettingsCheck.checkNetworkd(
-                    nic.name(), files.get().link(), files.get().network()));
+    /** Checks an interface once for all VIPs that it carries, which may include those of other interfaces' instances. */
+    private void checkNetworkd(InterfaceInfo nic, List<InstanceSpec> specs) {
+        List<InstanceSpec> carried = specs.stream()
+                .filter(spec -> spec.allAddresses().map(spec::deviceOf).anyMatch(nic.name()::equals))
+                .toList();
+        if (!carried.isEmpty()) {
+            host.readNetworkdFiles(nic.index())
+                    .ifPresent(files -> results.addCheck(carried.stream()
+                            .map(spec -> !spec.vipLifetime().isZero())
+                            .flatMap(hasLifetime ->
+                                    SystemSettingsCheck.checkNetworkd(
+                                            nic.name(), files.link(), files.network(), hasLifetime)
+                                            .stream())
+                            .distinct()
+                            .toList()));
         }
     }
 

@@ -17,8 +17,7 @@ import java.util.regex.Pattern;
  */
 final class SystemSettingsCheck {
 
-    private static final Pattern KEEP_CONFIGURATION =
-            Pattern.compile("(?m)^\\s*KeepConfiguration\\s*=\\s*(yes|true|on|1|static)\\s*$");
+    private static final Pattern KEEP_CONFIGURATION = Pattern.compile("(?m)^\\h*KeepConfiguration\\h*=(.*)$");
 
     private SystemSettingsCheck() {}
 
@@ -78,12 +77,22 @@ final class SystemSettingsCheck {
      *
      * @param link the interface's state file, {@code KEY=value} lines
      * @param network the interface's .network file, with drop-ins
+     * @param hasLifetime whether the VIP has a lifetime, in which case networkd treats it like a DHCP lease
+     *     ({@code link_address_is_dynamic} in networkd-address.c)
      */
-    static List<Finding> checkNetworkd(String interfaceName, String link, String network) {
+    static List<Finding> checkNetworkd(String interfaceName, String link, String network, boolean hasLifetime) {
         Optional<String> file = findValue(link, "NETWORK_FILE");
         boolean managed =
                 findValue(link, "ADMIN_STATE").filter("configured"::equals).isPresent();
-        if (!managed || file.isEmpty() || KEEP_CONFIGURATION.matcher(network).find()) {
+        // A later assignment, such as one in a drop-in, overrides the earlier ones.
+        boolean keepsVip = KEEP_CONFIGURATION
+                .matcher(network)
+                .results()
+                .map(assignment -> assignment.group(1).strip())
+                .reduce((_, last) -> last)
+                .filter(value -> value.matches("(?i:yes|y|true|t|on|1)|" + (hasLifetime ? "dhcp|dynamic" : "static")))
+                .isPresent();
+        if (!managed || file.isEmpty() || keepsVip) {
             return List.of();
         }
         String name = file.get().substring(file.get().lastIndexOf('/') + 1);

@@ -20,13 +20,14 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests the individual checks of {@link Doctor} with made-up interfaces, advertisements and system settings. In the
  * tables, the last column is the expected result, usually the labels of the findings.
  */
 class DoctorChecksTest {
+    private static final String NETWORKD_LINK =
+            "ADMIN_STATE=configured\nNETWORK_FILE=/etc/systemd/network/10-lan.network\n";
     private static final int ROUTER_ID = 51;
     /** The priority of other routers. */
     private static final int PRIORITY = 90;
@@ -176,17 +177,31 @@ class DoctorChecksTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"KeepConfiguration=static", " KeepConfiguration = yes "})
-    void reportsNetworkdUnlessItKeepsAddresses(String line) {
-        String link = "ADMIN_STATE=configured\nNETWORK_FILE=/etc/systemd/network/10-lan.network\n";
-        assertThat(SystemSettingsCheck.checkNetworkd("eth0", link, "[Network]\n" + line + "\n"))
-                .isEmpty();
-        assertThat(SystemSettingsCheck.checkNetworkd("eth0", link, "[Network]\nDHCP=yes\n# " + line + "\n"))
+    @CsvSource({
+        "yes, true, true",
+        "' Yes ', false, true",
+        "static, true, false",
+        "static, false, true",
+        "dynamic, true, true",
+        "dhcp, false, false",
+        "dhcp-on-stop, true, false",
+        "no, true, false"
+    })
+    void reportsNetworkdUnlessItsLastSettingKeepsVip(String value, boolean hasLifetime, boolean keeps) {
+        String network = "[Network]\nKeepConfiguration=yes\n KeepConfiguration =" + value + "\n";
+        assertThat(SystemSettingsCheck.checkNetworkd("eth0", NETWORKD_LINK, network, hasLifetime))
+                .hasSize(keeps ? 0 : 1);
+    }
+
+    @Test
+    void suggestsDropInForInterfaceThatNetworkdManages() {
+        assertThat(SystemSettingsCheck.checkNetworkd(
+                        "eth0", NETWORKD_LINK, "[Network]\nDHCP=yes\n# KeepConfiguration=yes\n", true))
                 .extracting(finding -> String.join("\n", finding.remedy()))
                 .containsExactly("sudo mkdir -p /etc/systemd/network/10-lan.network.d && printf"
-                        + " '[Network]\\nKeepConfiguration=static\\n' | sudo tee"
+                        + " '[Network]\\nKeepConfiguration=yes\\n' | sudo tee"
                         + " /etc/systemd/network/10-lan.network.d/holdfast.conf && sudo networkctl reload");
-        assertThat(SystemSettingsCheck.checkNetworkd("eth0", "ADMIN_STATE=unmanaged\n", ""))
+        assertThat(SystemSettingsCheck.checkNetworkd("eth0", "ADMIN_STATE=unmanaged\n", "", true))
                 .isEmpty();
     }
 

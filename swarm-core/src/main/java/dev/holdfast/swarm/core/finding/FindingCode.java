@@ -1291,7 +1291,7 @@ public enum FindingCode implements LabeledEnum {
     NETWORKD_REMOVES_VIP(warning().scope(Scope.DOCTOR), """
             title: systemd-networkd removes the VIP whenever it restarts
             detail: It manages {subject} through {file}, and deletes addresses that it did not configure.
-            step: sudo mkdir -p {directory} && printf '[Network]\\nKeepConfiguration=static\\n' | sudo tee {directory}/holdfast.conf && sudo networkctl reload
+            step: sudo mkdir -p {directory} && printf '[Network]\\nKeepConfiguration=yes\\n' | sudo tee {directory}/holdfast.conf && sudo networkctl reload
             """),
 
     /** Another router on the same network segment uses the same virtual router ID for other IP addresses. */
