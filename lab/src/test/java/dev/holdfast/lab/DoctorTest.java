@@ -236,7 +236,9 @@ class DoctorTest {
         Path config = a.write("holdfast.conf", config(a, 100, ""));
 
         assertThat(a.exec("sh", "-c", AgentProcess.executable() + " doctor --verbose --run-dir run -c " + config))
-                .contains("--add-port=9652/tcp", "ufw allow 9652/tcp");
+                .contains(
+                        "source address=NETWORK port port=9652 protocol=tcp",
+                        "ufw allow from NETWORK to any port 9652");
     }
 
     /** The lab has no Wi-Fi, so the commands run with a /sys that imitates a wireless interface. */

@@ -6,7 +6,6 @@ import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.swarm.core.cluster.ClusterFacts;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
-import dev.holdfast.vrrp.engine.ffi.Linux;
 import dev.holdfast.vrrp.net.IpFamily;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -152,9 +151,12 @@ final class FirewallAdvice {
                         + (ipv6 ? "   # repeat with ip6tables" : ""));
     }
 
-    /** Swarm's UDP ports are opened only to known hosts, because overlay (VXLAN) packets are not authenticated. */
+    /**
+     * Ports are opened only to known hosts, since a rule for any source would open them to the internet. The source of
+     * VRRP advertisements can differ from the host's known address, for example if it is link-local.
+     */
     private static boolean needsSourceFilter(RequiredTraffic traffic) {
-        return traffic.protocol() == Linux.IPPROTO_UDP;
+        return !traffic.isVrrp();
     }
 
     /**
@@ -175,10 +177,10 @@ final class FirewallAdvice {
 
     private static String firewalldRule(RequiredTraffic traffic, String peer) {
         if (needsSourceFilter(traffic)) {
-            return "'--add-rich-rule=rule family=%s source address=%s port port=%d protocol=udp accept'"
-                    .formatted(peer.contains(":") ? "ipv6" : "ipv4", peer, traffic.port());
+            return "'--add-rich-rule=rule family=%s source address=%s port port=%d protocol=%s accept'"
+                    .formatted(peer.contains(":") ? "ipv6" : "ipv4", peer, traffic.port(), traffic.protocolName());
         }
-        return traffic.isVrrp() ? "--add-protocol=vrrp" : "--add-port=" + traffic.port() + "/" + traffic.protocolName();
+        return "--add-protocol=vrrp";
     }
 
     private static String ufwCommand(RequiredTraffic traffic, String peer, boolean inbound) {
@@ -189,7 +191,7 @@ final class FirewallAdvice {
             return allow + traffic.group().map(group -> "to " + group).orElse(unicastMatch);
         }
         if (inbound && needsSourceFilter(traffic)) {
-            return allow + "from " + peer + " to any port " + traffic.port() + " proto udp";
+            return allow + "from " + peer + " to any port " + traffic.port() + " proto " + traffic.protocolName();
         }
         return allow + traffic.port() + "/" + traffic.protocolName();
     }
