@@ -83,6 +83,20 @@ class SideEffectsTest {
     }
 
     @Test
+    void runsMasterHooksAgainForRouteThatWasDeletedWithVip(Lab lab) {
+        Host a = lab.host("a");
+        Path hook =
+                a.writeScript("route.sh", "#!/bin/sh\nip route replace 192.0.2.0/24 dev eth0 src " + Router.VIP + "\n");
+        AgentProcess.start(a, Router.tolerant(Mode.V3_FAST, 100).holdfast(a, "notify.master = [\"" + hook + "\"]", ""));
+        for (int i = 0; i < 3; i++) {
+            if (i > 0) {
+                a.exec("ip", "addr", "del", Router.VIP + "/24", "dev", "eth0");
+            }
+            Await.until("the hook's route", LIMIT, () -> a.exec("ip", "route").contains("192.0.2.0/24"));
+        }
+    }
+
+    @Test
     void warnsAboutLifetimeIfVipIsGatewaysOnlyAddress(Lab lab) {
         Host a = lab.host("a");
         Router router = Router.of(Mode.V3_IPV6, 100);

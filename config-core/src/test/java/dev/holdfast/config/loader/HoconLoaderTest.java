@@ -121,7 +121,7 @@ class HoconLoaderTest {
                 .advertisementInterval(Duration.ofMillis(100))
                 .preempt(false)
                 .addresses(List.of(VipAddress.parse("fd00::70/64")))
-                .vipLifetime(Duration.ofSeconds(1))
+                .vipLifetime(Duration.ofSeconds(2))
                 .build();
 
         assertThat(loadFullConfig().vrrp().specs()).containsExactly(ipv4Instance, ipv6Instance);

@@ -85,7 +85,9 @@ class DeadMansSwitchTest {
         try (VrrpEngine engine = net.engine(11, listener)) {
             Engines.apply(engine, List.of(spec().v3(TENTH).build())).join();
             awaitMaster(engine);
-            assertThat(shown()).containsPattern("valid_lft [12]sec preferred_lft [12]sec").doesNotContain("deprecated");
+            assertThat(shown())
+                    .containsPattern("valid_lft [12]sec preferred_lft [12]sec")
+                    .doesNotContain("deprecated");
             await().during(Duration.ofMillis(2_500))
                     .until(() -> net.hasAddress(11, VIP) && !shown().contains("deprecated"));
             assertThat(listener.errors).isEmpty();

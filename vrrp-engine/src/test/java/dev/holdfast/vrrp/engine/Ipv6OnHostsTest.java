@@ -73,7 +73,8 @@ class Ipv6OnHostsTest extends TwoEngines {
 
     /** DHCPv6 assigns a /128, and the subnet's route comes from a router advertisement or from the network manager. */
     @ParameterizedTest
-    @ValueSource(strings = {"proto kernel metric 256 expires 7200", "proto ra metric 1024 expires 7200", "proto static"})
+    @ValueSource(
+            strings = {"proto kernel metric 256 expires 7200", "proto ra metric 1024 expires 7200", "proto static"})
     void leavesSubnetRouteOfDhcpHostAlone(String options) {
         net.on(11, "ip addr del fd00:77::11/64 dev eth0");
         net.on(11, "ip addr add fd00:77::11/128 dev eth0 nodad");

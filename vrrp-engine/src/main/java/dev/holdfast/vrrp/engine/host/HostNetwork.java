@@ -54,7 +54,8 @@ public final class HostNetwork {
                 removers.put(address.address(), port);
                 yield addresses.removeIf(address::sameEntry);
             }
-            case NetlinkMessage.Ack _, NetlinkMessage.Done _, NetlinkMessage.Interrupted _, NetlinkMessage.Route _ -> false;
+            case NetlinkMessage.Ack _, NetlinkMessage.Done _, NetlinkMessage.Interrupted _, NetlinkMessage.Route _ ->
+                false;
         };
     }
 

@@ -173,14 +173,16 @@ public final class AnnounceRateLimiter {
 
     /** Drops the queued repetitions of a sender. */
     void forgetRoutine(Sender sender) {
-        queues.values().forEach(queue -> queue.waiting(Priority.ROUTINE)
-                .removeIf(each -> each.sender().equals(sender)));
+        queues.values()
+                .forEach(queue -> queue.waiting(Priority.ROUTINE)
+                        .removeIf(each -> each.sender().equals(sender)));
     }
 
     /** Returns whether a sender has queued announcements. */
     boolean hasQueued(Sender sender) {
-        return allWaiting().flatMap(Collection::stream).anyMatch(each -> each.sender()
-                .equals(sender));
+        return allWaiting()
+                .flatMap(Collection::stream)
+                .anyMatch(each -> each.sender().equals(sender));
     }
 
     private Stream<ArrayDeque<Announcement>> allWaiting() {

@@ -126,7 +126,8 @@ public final class Announcer implements AnnounceRateLimiter.Sender {
                 priority = announced.add(vip) ? Priority.FIRST : Priority.URGENT;
             }
             services.rateLimiter()
-                    .announce(now, priority, instance.spec().deviceOf(vip), Announcement.of(this, vip, instance.spec()));
+                    .announce(
+                            now, priority, instance.spec().deviceOf(vip), Announcement.of(this, vip, instance.spec()));
         }
     }
 

@@ -24,10 +24,8 @@ final class RuleCodec {
     private static final int FRA_IP_PROTO = 22;
     private static final int FRA_SPORT_RANGE = 23;
 
-
     /** systemd-networkd deletes every rule that it does not know, unless the rule has this protocol. */
     private static final int RTPROT_KERNEL = 2;
-
 
     private RuleCodec() {}
 

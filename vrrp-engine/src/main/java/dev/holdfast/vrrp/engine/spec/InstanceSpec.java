@@ -74,6 +74,7 @@ public record InstanceSpec(
 
     /** The automatic VIP lifetime at the default advertisement interval. */
     private static final long USUAL_VIP_LIFETIME_SECONDS = 4;
+
     public InstanceSpec {
         addresses = List.copyOf(addresses);
         excludedAddresses = List.copyOf(excludedAddresses);

@@ -28,7 +28,8 @@ class VipLifetimeTest {
                 renewals.add(lifetime.renewAtNanos());
             }
         }
-        assertThat(renewals).allSatisfy(at -> assertThat(renewals.subSet(at + 1, at + 1300 * MILLISECOND))
-                .isEmpty());
+        assertThat(renewals)
+                .allSatisfy(at -> assertThat(renewals.subSet(at + 1, at + 1300 * MILLISECOND))
+                        .isEmpty());
     }
 }

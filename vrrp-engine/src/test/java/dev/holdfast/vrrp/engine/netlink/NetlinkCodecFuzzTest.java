@@ -47,7 +47,10 @@ class NetlinkCodecFuzzTest {
                 }
                 case NetlinkMessage.Ack(int _, int _, String text) ->
                     assertThat(text).doesNotContain("\0");
-                case NetlinkMessage.LinkGone _, NetlinkMessage.Done _, NetlinkMessage.Interrupted _, NetlinkMessage.Route _ -> {}
+                case NetlinkMessage.LinkGone _,
+                        NetlinkMessage.Done _,
+                        NetlinkMessage.Interrupted _,
+                        NetlinkMessage.Route _ -> {}
             }
         }
     }
