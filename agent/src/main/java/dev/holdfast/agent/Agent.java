@@ -239,11 +239,7 @@ public final class Agent {
             http.close();
         }
         http = new HttpApi(
-                newConfig.http().listen(),
-                newConfig.http().allowedHosts(),
-                components.pages,
-                new ServerSentEvents(components.statusFeed),
-                components.httpStatus);
+                newConfig.http(), components.pages, new ServerSentEvents(components.statusFeed), components.httpStatus);
     }
 
     /**

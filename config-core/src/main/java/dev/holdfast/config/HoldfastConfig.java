@@ -1,6 +1,7 @@
 package dev.holdfast.config;
 
 import dev.holdfast.peer.ClusterSecret;
+import dev.holdfast.swarm.core.cluster.Subnet;
 import dev.holdfast.swarm.core.config.SwarmConfig;
 import dev.holdfast.swarm.core.peer.SettingKey;
 import java.net.InetSocketAddress;
@@ -45,8 +46,9 @@ public record HoldfastConfig(
      *
      * @param listen the address and port to bind
      * @param allowedHosts the DNS names accepted in the Host header, besides this host's own names
+     * @param allowedNetworks the networks whose clients are served, besides the private and local ones
      */
-    public record HttpConfig(InetSocketAddress listen, List<String> allowedHosts) {}
+    public record HttpConfig(InetSocketAddress listen, List<String> allowedHosts, List<Subnet> allowedNetworks) {}
 
     /**
      * The mutual TLS channel between the agents.

@@ -14,6 +14,7 @@ import dev.holdfast.agent.monitoring.status.ClusterReport;
 import dev.holdfast.agent.monitoring.status.HttpServerStatus;
 import dev.holdfast.agent.monitoring.status.ReportCodec;
 import dev.holdfast.agent.runtime.text.JsonCodec;
+import dev.holdfast.config.HoldfastConfig.HttpConfig;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.net.InetAddress;
@@ -91,8 +92,8 @@ class StatusPageStatesTest {
                 .getConfig("states");
         States feed = new States();
         try (HttpApi api = new HttpApi(
-                        new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-                        List.of(),
+                        new HttpConfig(
+                                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), List.of(), List.of()),
                         none(),
                         new ServerSentEvents(feed),
                         new HttpServerStatus());

@@ -22,6 +22,7 @@ import dev.holdfast.config.report.ConfigWarning.WarningReason;
 import dev.holdfast.config.report.Position;
 import dev.holdfast.config.script.ScriptAnalysis;
 import dev.holdfast.config.script.UnsafeScriptPath.ScriptWritePolicy;
+import dev.holdfast.swarm.core.cluster.Subnet;
 import dev.holdfast.swarm.core.config.SwarmConfig;
 import dev.holdfast.swarm.core.peer.SettingKey;
 import java.io.IOException;
@@ -263,8 +264,12 @@ public final class HoconLoader {
                 "allowed-hosts",
                 "a DNS name without a port, such as swarm.example.com",
                 SocketAddresses::validateDnsName));
+        List<Subnet> allowedNetworks = HoconSection.ListItem.values(http.readList(
+                "allowed-networks",
+                "an IP address or a network, such as \"203.0.113.0/24\" or \"2001:db8::/48\"",
+                SocketAddresses::parseNetwork));
         http.rejectUnknownKeys();
-        return new HttpConfig(listen, allowedHosts);
+        return new HttpConfig(listen, allowedHosts, allowedNetworks);
     }
 
     /** Returns the cluster-wide settings for which the file has a value of its own. */

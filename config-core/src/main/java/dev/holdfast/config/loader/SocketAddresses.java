@@ -1,6 +1,8 @@
 package dev.holdfast.config.loader;
 
+import dev.holdfast.swarm.core.cluster.Subnet;
 import dev.holdfast.vrrp.net.IpAddress;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -49,6 +51,16 @@ final class SocketAddresses {
         Matcher bracketed = BRACKETED.matcher(text);
         String host = bracketed.matches() ? bracketed.group(1) : text;
         return new InetSocketAddress(IpAddress.parse(host).toInetAddress(), defaultPort);
+    }
+
+    /** Parses a network in CIDR notation, or a single IP address. */
+    static Subnet parseNetwork(String text) {
+        String[] parts = text.strip().split("/", 2);
+        InetAddress address = IpAddress.parse(parts[0]).toInetAddress();
+        int bits = address.getAddress().length * Byte.SIZE;
+        return new Subnet(
+                address,
+                parts.length == 1 ? bits : ValueType.integer(0, bits).parser().apply(parts[1]));
     }
 
     static String validateDnsName(String text) {

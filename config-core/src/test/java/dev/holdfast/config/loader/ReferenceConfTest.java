@@ -2,6 +2,7 @@ package dev.holdfast.config.loader;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigRenderOptions;
@@ -92,6 +93,19 @@ class ReferenceConfTest {
     void extendsDefaultList() throws ConfigException {
         assertThat(load("holdfast.http.allowed-hosts += example.com"))
                 .isEqualTo(load("holdfast.http.allowed-hosts = [example.com]"));
+    }
+
+    @Test
+    void readsNetworksAndSingleAddresses() throws ConfigException {
+        assertThat(load("holdfast.http.allowed-networks = [203.0.113.7, 0.0.0.0/0, \"2001:DB8::/48\"]")
+                        .http()
+                        .allowedNetworks())
+                .map(Object::toString)
+                .containsExactly("203.0.113.7/32", "0.0.0.0/0", "2001:db8:0:0:0:0:0:0/48");
+        for (String invalid : new String[] {"203.0.113.0/33", "203.0.113.0/", "203.0.113", "example.com"}) {
+            assertThatThrownBy(() -> load("holdfast.http.allowed-networks = [" + invalid + "]"))
+                    .hasMessageContaining("allowed-networks");
+        }
     }
 
     @Test

@@ -4,12 +4,18 @@ import dev.holdfast.agent.monitoring.status.HttpRefusal;
 import dev.holdfast.agent.monitoring.status.HttpServerStatus;
 import dev.holdfast.agent.runtime.text.HostCommands;
 import dev.holdfast.agent.runtime.text.Runbooks;
+import dev.holdfast.config.HoldfastConfig.HttpConfig;
 import dev.holdfast.peer.net.Listener;
+import dev.holdfast.swarm.core.cluster.Subnet;
+import dev.holdfast.swarm.host.LocalAddresses;
+import dev.holdfast.vrrp.engine.advertisement.NetworkScan;
+import dev.holdfast.vrrp.net.IpAddress;
 import io.netty.handler.codec.TooLongFrameException;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.util.NetUtil;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.time.Duration;
@@ -36,8 +42,7 @@ public final class HttpApi implements AutoCloseable {
     private static final String TOO_MANY_FILES = "too many open files in this process (ulimit -n)";
     private static final Duration RETRY_INTERVAL = Duration.ofSeconds(5);
 
-    private final InetSocketAddress listenAddress;
-    private final List<String> extraHostNames;
+    private final HttpConfig config;
     private final Map<String, PageCache> pages;
     private final ServerSentEvents streams;
     private final HttpServerStatus status;
@@ -46,6 +51,7 @@ public final class HttpApi implements AutoCloseable {
     private final BooleanSupplier hasSpareDescriptors;
     private final Thread supervisor;
     private volatile AllowedHosts allowedHosts = new AllowedHosts(Set.of());
+    private volatile List<Subnet> ownSubnets = List.of();
     /** Null while not listening. Written under this object's lock. */
     private volatile @Nullable Listener server;
     /** Keeps the supervisor from reopening the socket after {@link #close}. Guarded by this object's lock. */
@@ -54,30 +60,19 @@ public final class HttpApi implements AutoCloseable {
     /** Whether the current outage has been logged, so that retries are quiet. Only the supervisor uses it. */
     private boolean outageLogged;
 
-    /**
-     * Starts serving as soon as the address can be bound.
-     *
-     * @param extraHostNames the DNS names to accept in the Host header, in addition to this host's own names
-     */
-    public HttpApi(
-            InetSocketAddress listenAddress,
-            List<String> extraHostNames,
-            Pages pages,
-            ServerSentEvents streams,
-            HttpServerStatus status) {
-        this(listenAddress, extraHostNames, pages, streams, status, RETRY_INTERVAL, OpenFileLimit::hasSpareDescriptors);
+    /** Starts serving as soon as the address can be bound. */
+    public HttpApi(HttpConfig config, Pages pages, ServerSentEvents streams, HttpServerStatus status) {
+        this(config, pages, streams, status, RETRY_INTERVAL, OpenFileLimit::hasSpareDescriptors);
     }
 
     HttpApi(
-            InetSocketAddress listenAddress,
-            List<String> extraHostNames,
+            HttpConfig config,
             Pages pages,
             ServerSentEvents streams,
             HttpServerStatus status,
             Duration retryInterval,
             BooleanSupplier hasSpareDescriptors) {
-        this.listenAddress = listenAddress;
-        this.extraHostNames = List.copyOf(extraHostNames);
+        this.config = config;
         this.streams = streams;
         this.status = status;
         this.retryInterval = retryInterval;
@@ -111,8 +106,9 @@ public final class HttpApi implements AutoCloseable {
         // Load the page now, so that the event loop never reads from disk.
         var _ = StatusPage.get();
         while (true) {
-            // Reread the names each time, because DHCP may assign the host name after the agent has started.
-            allowedHosts = AllowedHosts.ofThisHost(extraHostNames);
+            // Reread the names and addresses each time, because DHCP may assign them after the agent has started.
+            allowedHosts = AllowedHosts.ofThisHost(config.allowedHosts());
+            ownSubnets = LocalAddresses.ofThisHost().subnets();
             if (server == null) {
                 tryStartServing();
             } else if (!hasSpareDescriptors.getAsBoolean()) {
@@ -155,7 +151,7 @@ public final class HttpApi implements AutoCloseable {
     }
 
     private String addressText() {
-        return NetUtil.toSocketAddressString(listenAddress);
+        return NetUtil.toSocketAddressString(config.listen());
     }
 
     private Listener listen() throws IOException {
@@ -166,12 +162,15 @@ public final class HttpApi implements AutoCloseable {
         ClientLimits limits = new ClientLimits(status::recordRefusal);
         // The listener itself accepts any number of clients, because ClientLimits evicts the surplus.
         return new Listener(
-                listenAddress, Integer.MAX_VALUE, client -> new HttpExchange(client, limits, this::route).start());
+                config.listen(), Integer.MAX_VALUE, client -> new HttpExchange(client, limits, this::route).start());
     }
 
     private void route(HttpRequest request, HttpExchange exchange) {
         Optional<String> path = parsePath(request);
-        if (path.isEmpty()) {
+        InetAddress client = exchange.clientAddress();
+        if (!new AllowedNetworks(config.allowedNetworks(), ownSubnets, HttpApi::isOnLink).permits(client)) {
+            reject(exchange, HttpRefusal.UNKNOWN_NETWORK, " (" + NetUtil.toAddressString(client) + ")");
+        } else if (path.isEmpty()) {
             boolean tooLarge = request.decoderResult().cause() instanceof TooLongFrameException;
             exchange.refuse(
                     tooLarge ? 431 : 400,
@@ -180,12 +179,19 @@ public final class HttpApi implements AutoCloseable {
             exchange.setHeader("Allow", "GET, HEAD");
             exchange.refuse(405, "method not allowed: this API is read-only, and accepts only GET and HEAD");
         } else if (!allowedHosts.permits(path.get(), request.headers())) {
-            HttpRefusal refusal = HttpRefusal.UNKNOWN_HOST;
-            status.recordRefusal(refusal);
-            exchange.refuse(403, refusal.label() + ": " + HostCommands.adapt(refusal.text()));
+            reject(exchange, HttpRefusal.UNKNOWN_HOST, "");
         } else {
             serve(path.get(), request, exchange);
         }
+    }
+
+    private void reject(HttpExchange exchange, HttpRefusal refusal, String subject) {
+        status.recordRefusal(refusal);
+        exchange.refuse(403, refusal.label() + subject + ": " + HostCommands.adapt(refusal.text()));
+    }
+
+    private static boolean isOnLink(InetAddress address) {
+        return NetworkScan.isOnLink(IpAddress.of(address.getAddress()));
     }
 
     private void serve(String path, HttpRequest request, HttpExchange exchange) {

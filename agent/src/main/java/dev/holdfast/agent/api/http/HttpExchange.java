@@ -27,6 +27,8 @@ import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.FutureListener;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Date;
@@ -97,6 +99,10 @@ final class HttpExchange extends SimpleChannelInboundHandler<HttpObject> {
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
         LOG.debug("an HTTP connection failed: {}", cause.getClass().getName());
         NetworkLoop.close(client);
+    }
+
+    InetAddress clientAddress() {
+        return ((InetSocketAddress) client.remoteAddress()).getAddress();
     }
 
     void setHeader(String name, String value) {

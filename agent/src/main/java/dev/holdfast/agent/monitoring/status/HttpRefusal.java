@@ -14,7 +14,11 @@ public enum HttpRefusal implements LabeledEnum {
     /** The Host header has a name that may belong to a web site, as in a DNS rebinding attack. */
     UNKNOWN_HOST(
             "Holdfast rejects requests for this host name, to protect against DNS rebinding. Use the host's IP address,"
-                    + " or add the name to holdfast.http.allowed-hosts in holdfast.conf and run: sudo holdfast reload");
+                    + " or add the name to holdfast.http.allowed-hosts in holdfast.conf and run: sudo holdfast reload"),
+    /** The client's address is neither private nor in a network that the configuration allows. */
+    UNKNOWN_NETWORK(
+            "Holdfast serves only clients on private networks by default. To allow this client, add its address or network"
+                    + " to holdfast.http.allowed-networks in holdfast.conf and run: sudo holdfast reload");
 
     private final String text;
 

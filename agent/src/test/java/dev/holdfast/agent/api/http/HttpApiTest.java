@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import dev.holdfast.agent.api.http.HttpApi.Pages;
 import dev.holdfast.agent.monitoring.status.HttpRefusal;
 import dev.holdfast.agent.monitoring.status.HttpServerStatus;
+import dev.holdfast.config.HoldfastConfig.HttpConfig;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -83,8 +84,7 @@ class HttpApiTest {
     @BeforeEach
     void open() {
         api = new HttpApi(
-                ANY_PORT,
-                List.of("swarm.example.com"),
+                new HttpConfig(ANY_PORT, List.of("swarm.example.com"), List.of()),
                 pages,
                 streams,
                 serverStatus,
@@ -312,8 +312,10 @@ class HttpApiTest {
         HttpApi waiting;
         try (ServerSocket occupied = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             waiting = new HttpApi(
-                    new InetSocketAddress(occupied.getInetAddress(), occupied.getLocalPort()),
-                    List.of(),
+                    new HttpConfig(
+                            new InetSocketAddress(occupied.getInetAddress(), occupied.getLocalPort()),
+                            List.of(),
+                            List.of()),
                     pages,
                     streams,
                     serverStatus,

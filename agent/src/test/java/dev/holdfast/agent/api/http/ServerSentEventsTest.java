@@ -7,6 +7,7 @@ import dev.holdfast.agent.api.http.HttpApi.Pages;
 import dev.holdfast.agent.api.http.ServerSentEvents.Feed;
 import dev.holdfast.agent.monitoring.status.HttpRefusal;
 import dev.holdfast.agent.monitoring.status.HttpServerStatus;
+import dev.holdfast.config.HoldfastConfig.HttpConfig;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -57,8 +58,7 @@ class ServerSentEventsTest {
     @BeforeEach
     void start() {
         api = new HttpApi(
-                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-                List.of(),
+                new HttpConfig(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), List.of(), List.of()),
                 new EmptyPages(),
                 streams,
                 serverStatus,

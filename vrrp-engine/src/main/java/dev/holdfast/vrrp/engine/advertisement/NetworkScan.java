@@ -28,6 +28,9 @@ import java.util.Set;
  * send a packet or change the host.
  */
 public final class NetworkScan {
+    /** A route with a shorter prefix leads to the internet, such as {@code 2000::/3}. */
+    private static final int MIN_SUBNET_PREFIX = 8;
+
     private static final long POLL_INTERVAL_MILLIS = 10;
 
     // The header of an advertisement: RFC 3768 section 5.1 for version 2, and RFC 9568 section 5.1 for version 3.
@@ -193,5 +196,17 @@ public final class NetworkScan {
         // A long password is truncated to eight bytes, possibly within a character, and then cannot be written as text.
         boolean isText = Arrays.equals(password.data(), trailer);
         return !isEmpty && isText ? Optional.of(password) : Optional.empty();
+    }
+
+    /** Returns whether the address is in a subnet that this host reaches without a gateway; false if that is unknown. */
+    public static boolean isOnLink(IpAddress address) {
+        try {
+            // The default route of a tunnel has no gateway either.
+            return NetlinkClient.once(netlink -> netlink.route(0, address))
+                    .filter(route -> route.onLink() && route.prefixLength() >= MIN_SUBNET_PREFIX)
+                    .isPresent();
+        } catch (SystemCallException e) {
+            return false;
+        }
     }
 }
