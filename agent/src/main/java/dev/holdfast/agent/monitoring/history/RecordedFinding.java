@@ -50,7 +50,8 @@ record RecordedFinding(String code, String subject, Map<String, Object> values, 
         if (!Problem.hasKnownCode(code)) {
             finding = finding.with("title", "Another version of Holdfast reported " + code + " for " + subject);
         }
-        // The history is public, and a stored entry may be older than the rule that only root sees the names of secrets.
+        // The history is public, and a stored entry may be older than the rule that only root sees the names of
+        // secrets.
         if (values.get("differences") instanceof List<?> differences) {
             finding = finding.with(
                     "differences",
