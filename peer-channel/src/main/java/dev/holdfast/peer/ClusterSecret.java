@@ -9,6 +9,7 @@ import java.security.PublicKey;
 import java.security.SecureRandom;
 import java.util.Arrays;
 import java.util.HexFormat;
+import java.util.regex.Pattern;
 import javax.crypto.KDF;
 import javax.crypto.spec.HKDFParameterSpec;
 import javax.security.auth.x500.X500Principal;
@@ -27,10 +28,13 @@ public final class ClusterSecret {
 
     /** Describes the input that {@link #parse} accepts, for error messages. */
     public static final String FORMAT_DESCRIPTION =
-            "32..1024 bytes of text, or hex: followed by 64..2048 hexadecimal digits (generate one with openssl rand"
-                    + " -hex 32)";
+            "32..1024 bytes of text, or hex: followed by 64..2048 hexadecimal digits, without quotes or a comment"
+                    + " (generate one with openssl rand -hex 32)";
 
     private static final String HEX_PREFIX = "hex:";
+    /** Matches a token as {@link #random} and {@code openssl rand -hex 32} print it. */
+    private static final Pattern GENERATED = Pattern.compile("\\b[0-9a-f]{64}\\b");
+
     private static final byte[] SALT = "holdfast peer channel".getBytes(StandardCharsets.UTF_8);
     private static final int HINT_BYTES = 16;
 
@@ -63,6 +67,14 @@ public final class ClusterSecret {
      * @throws IllegalArgumentException if the token is invalid; the message never quotes the token
      */
     public static ClusterSecret parse(String text) {
+        // Any text can be a token, so a copying mistake would otherwise yield a valid token that no other host has.
+        if (text.indexOf('\0') >= 0 || text.indexOf('\uFFFD') >= 0) {
+            throw new IllegalArgumentException("the token must be UTF-8 text, not UTF-16 or binary data");
+        }
+        if (GENERATED.matcher(text).find() && !text.matches("[\\w:.+/-]+")) {
+            throw new IllegalArgumentException(
+                    "the token is surrounded by other characters, such as quotes, spaces or a comment; remove them");
+        }
         if (!text.startsWith(HEX_PREFIX)) {
             return new ClusterSecret(text.getBytes(StandardCharsets.UTF_8), text);
         }

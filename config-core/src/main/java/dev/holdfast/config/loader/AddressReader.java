@@ -7,7 +7,6 @@ import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.net.IpFamily;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -107,14 +106,8 @@ final class AddressReader {
     }
 
     private static int parseScope(String text) {
-        Integer named = SCOPES.get(text.toLowerCase(Locale.ROOT));
-        if (named != null) {
-            return named;
-        }
-        if (!text.matches("\\d{1,3}") || Integer.parseInt(text) > MAX_SCOPE) {
-            throw new IllegalArgumentException(ACCEPTED_SCOPE);
-        }
-        return Integer.parseInt(text);
+        Integer named = SCOPES.get(ValueType.keyword(text));
+        return named != null ? named : ValueType.integer(0, MAX_SCOPE).parse("scope", text);
     }
 
     private static String validateBroadcast(String text) {

@@ -24,7 +24,7 @@ import java.util.Set;
  */
 final class AlertsReader {
     /** Describes a valid value in error messages. */
-    private static final String ACCEPTED_URL = "a URL in double quotes, which begins with https:// or http://";
+    private static final String ACCEPTED_URL = "a URL in double quotes, which begins with https:// or http://, or off";
 
     private AlertsReader() {}
 
@@ -39,7 +39,8 @@ final class AlertsReader {
                 overridden,
                 initialPolicy,
                 alerts.readOptional("format", ValueType.oneOf(Format.class)),
-                alerts.readOptional("initial-url", ACCEPTED_URL, AlertsReader::parseUrl));
+                alerts.readOptional("initial-url", ACCEPTED_URL, AlertsReader::parseUrl)
+                        .flatMap(url -> url));
     }
 
     /** Creates a webhook in the configured format, or else in the format that the URL suggests. */
@@ -50,7 +51,7 @@ final class AlertsReader {
     /** Reads the receivers, and warns if the file that contains the URL is world-readable. */
     static AlertsConfig read(HoconSection alerts, LocalSettings local, ScriptWritePolicy writers, ConfigReport report) {
         Optional<URI> url =
-                alerts.readOptional("url", ACCEPTED_URL, AlertsReader::parseUrl).or(local::initialAlertUrl);
+                alerts.readOptional("url", ACCEPTED_URL, AlertsReader::parseUrl).orElseGet(local::initialAlertUrl);
         Optional<Command> command = alerts.readCommand("command");
         alerts.rejectUnknownKeys();
         // The URL may come from an included file, or from an environment variable, which has no line number.
@@ -76,13 +77,21 @@ final class AlertsReader {
         }
     }
 
-    /** Parses an HTTP or HTTPS URL, and throws {@link IllegalArgumentException} for anything else. */
-    static URI parseUrl(String text) {
-        URI url = URI.create(URI.create(text).toASCIIString());
-        if (!text.matches("https?://.*") || url.getHost() == null || url.getPort() > SocketAddresses.MAX_PORT) {
+    /**
+     * Parses an HTTP or HTTPS URL, or returns empty for {@code off}.
+     *
+     * @throws IllegalArgumentException for anything else
+     */
+    static Optional<URI> parseUrl(String text) {
+        if (ValueType.isOff(text)) {
+            return Optional.empty();
+        }
+        String normalized = text.strip().replaceFirst("(?i)^https:", "https:").replaceFirst("(?i)^http:", "http:");
+        URI url = URI.create(URI.create(normalized).toASCIIString());
+        if (!normalized.matches("https?://.*") || url.getHost() == null || url.getPort() > SocketAddresses.MAX_PORT) {
             throw new IllegalArgumentException(ACCEPTED_URL);
         }
-        return url;
+        return Optional.of(url);
     }
 
     private static Format guessFormat(URI url) {

@@ -61,6 +61,10 @@ final class CommandReader {
             report.addFault(FaultReason.MALFORMED, key, accepted + "; a command must not contain a NUL character");
             return Optional.empty();
         }
+        if (words.stream().anyMatch(ConfigFileReader::hasInvalidBytes)) {
+            report.addFault(FaultReason.MALFORMED, key, HoconSection.ACCEPTED_ENCODING);
+            return Optional.empty();
+        }
         return Optional.of(new Command(words));
     }
 }

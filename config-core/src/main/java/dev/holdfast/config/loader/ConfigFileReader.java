@@ -6,8 +6,6 @@ import dev.holdfast.config.report.ConfigFault.FaultReason;
 import dev.holdfast.config.report.Position;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
@@ -22,7 +20,7 @@ import java.util.List;
  */
 public final class ConfigFileReader {
     /** The size limit of 1 MiB, which is far more than any real configuration needs. */
-    private static final int MAX_BYTES = 1 << 20;
+    public static final int MAX_BYTES = 1 << 20;
 
     private ConfigFileReader() {}
 
@@ -33,50 +31,48 @@ public final class ConfigFileReader {
      */
     public static String read(Path file) throws ConfigException {
         if (Files.isDirectory(file)) {
-            throw unreadable(file, "a file, not a directory");
+            throw unreadable(file, "it is a directory");
         }
         // Reading a FIFO without a writer blocks forever. Pipes under /dev and /proc are allowed, because a shell's
         // process substitution, <(COMMAND), creates them with a writer.
         if (Files.exists(file) && !Files.isRegularFile(file) && !file.startsWith("/dev") && !file.startsWith("/proc")) {
-            throw unreadable(file, "a regular file");
+            throw unreadable(file, "it is not a regular file");
         }
         byte[] bytes;
         try (InputStream in = Files.newInputStream(file)) {
             bytes = in.readNBytes(MAX_BYTES + 1);
         } catch (NoSuchFileException e) {
-            throw missingFileError(file);
+            throw unreadable(file, "the file does not exist");
         } catch (AccessDeniedException e) {
-            throw unreadable(file, "a file that the current user can read");
+            throw unreadable(file, "permission denied");
         } catch (IOException e) {
-            throw unreadable(file, "a readable file (" + e.getMessage() + ")");
+            throw unreadable(file, String.valueOf(e.getMessage()));
         }
         if (bytes.length > MAX_BYTES) {
-            throw unreadable(file, "a file of at most " + MAX_BYTES + " bytes");
+            throw unreadable(file, "it is larger than " + MAX_BYTES + " bytes");
         }
-        return decode(bytes);
+        String text = decode(bytes);
+        if (text.indexOf('\0') >= 0) {
+            throw unreadable(file, "it contains NUL bytes, as a UTF-16 file does; save it as UTF-8");
+        }
+        return text;
     }
 
-    /** Decodes UTF-8, with a fallback to Latin-1 for old files, and removes a byte order mark. */
+    /**
+     * Decodes UTF-8 and drops a byte order mark. An invalid byte becomes U+FFFD, which is harmless in a comment and is
+     * rejected in a value.
+     */
     public static String decode(byte[] bytes) {
-        String text;
-        try {
-            text = StandardCharsets.UTF_8
-                    .newDecoder()
-                    .decode(ByteBuffer.wrap(bytes))
-                    .toString();
-        } catch (CharacterCodingException e) {
-            text = new String(bytes, StandardCharsets.ISO_8859_1);
-        }
-        return text.startsWith("\uFEFF") ? text.substring(1) : text;
+        return new String(bytes, StandardCharsets.UTF_8).replaceFirst("^\uFEFF", "");
     }
 
-    /** Creates the exception for a file that does not exist. */
-    static ConfigException missingFileError(Path file) {
-        return unreadable(file, "a file that exists");
+    /** Returns whether the text has lost a character, because its bytes were not valid UTF-8. */
+    public static boolean hasInvalidBytes(String text) {
+        return text.indexOf('\uFFFD') >= 0;
     }
 
-    private static ConfigException unreadable(Path file, String accepted) {
+    private static ConfigException unreadable(Path file, String cause) {
         return new ConfigException(
-                List.of(ConfigFault.ofFile(FaultReason.UNREADABLE, Position.of(file.toString()), accepted)));
+                List.of(ConfigFault.ofFile(FaultReason.UNREADABLE, Position.of(file.toString()), cause)));
     }
 }

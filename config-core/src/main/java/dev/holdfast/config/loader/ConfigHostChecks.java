@@ -21,6 +21,7 @@ import dev.holdfast.config.user.User;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.Transport;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
+import dev.holdfast.vrrp.net.IpAddress;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -43,6 +44,7 @@ import java.util.stream.Stream;
  */
 public final class ConfigHostChecks {
     private final Host host;
+    private final List<VipAddress> subnets;
     private final KeyPositions positions;
     private final List<ConfigWarning> warnings = new ArrayList<>();
 
@@ -60,6 +62,7 @@ public final class ConfigHostChecks {
     private ConfigHostChecks(Host host, KeyPositions positions, HoldfastConfig config) {
         this.scriptsMayForce = config.scriptsMayForce();
         this.host = host;
+        this.subnets = host.addresses();
         this.positions = positions;
     }
 
@@ -118,8 +121,8 @@ public final class ConfigHostChecks {
         String key = "holdfast.vrrp.instances." + HoconSection.quoteKey(spec.name());
         checkInterfaceExists(key + ".interface", spec.interfaceName());
         checkNotBridgeOrBondPort(key + ".interface", spec.interfaceName());
-        checkAddressDevices(key + ".addresses", spec.addresses());
-        checkAddressDevices(key + ".excluded-addresses", spec.excludedAddresses());
+        checkAddresses(key + ".addresses", spec.addresses());
+        checkAddresses(key + ".excluded-addresses", spec.excludedAddresses());
         String sourceKey =
                 key + (spec.transport() instanceof Transport.Unicast ? ".unicast.source" : ".multicast.source");
         spec.transport().source().ifPresent(source -> checkAddressExists(sourceKey, source.toInetAddress()));
@@ -144,9 +147,14 @@ public final class ConfigHostChecks {
         checkHooks(key + ".notify.stop", hooks.stop());
     }
 
-    private void checkAddressDevices(String key, List<VipAddress> addresses) {
+    private void checkAddresses(String key, List<VipAddress> addresses) {
         for (int i = 0; i < addresses.size(); i++) {
-            String itemKey = key + "[" + i + "].device";
+            String addressKey = key + "[" + i + "]";
+            addresses
+                    .get(i)
+                    .whyReserved(subnets)
+                    .ifPresent(why -> warn(WarningReason.ADDRESS_RESERVED, addressKey, why));
+            String itemKey = addressKey + ".device";
             addresses.get(i).options().device().ifPresent(device -> {
                 checkInterfaceExists(itemKey, device);
                 checkNotBridgeOrBondPort(itemKey, device);
@@ -306,6 +314,9 @@ public final class ConfigHostChecks {
                     .anyMatch(entry -> Files.exists(Path.of("/sys/class/net", interfaceName, entry)));
         }
 
+        /** Returns the addresses of all interfaces, with their prefix lengths. */
+        List<VipAddress> addresses();
+
         /** Returns whether any interface has this address. */
         boolean hasAddress(InetAddress address);
 
@@ -371,6 +382,19 @@ public final class ConfigHostChecks {
                             .toString());
                 } catch (IOException e) {
                     return Optional.empty();
+                }
+            }
+
+            @Override
+            public List<VipAddress> addresses() {
+                try {
+                    return NetworkInterface.networkInterfaces()
+                            .flatMap(nic -> nic.getInterfaceAddresses().stream())
+                            .map(own -> new VipAddress(
+                                    IpAddress.of(own.getAddress().getAddress()), own.getNetworkPrefixLength()))
+                            .toList();
+                } catch (SocketException e) {
+                    return List.of();
                 }
             }
 

@@ -9,12 +9,10 @@ import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.core.peer.ClusterSetting;
 import dev.holdfast.swarm.core.peer.MemberList;
 import dev.holdfast.swarm.core.peer.SettingKey;
-import dev.holdfast.swarm.core.reason.LabeledEnum;
 import java.net.URI;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * The self-healing and alert settings that are in effect on this host. Operators can change a few settings
@@ -95,16 +93,20 @@ public record EffectiveSettings(SwarmConfig swarm, AlertsConfig alerts, LocalSet
      * @throws IllegalArgumentException with a message that lists the accepted names
      */
     public static RecoveryPolicy parsePolicy(String value) {
-        return LabeledEnum.parse(RecoveryPolicy.class, value)
-                .orElseThrow(() -> new IllegalArgumentException("the policy must be guarded, manual or observe"));
+        try {
+            return ValueType.oneOf(RecoveryPolicy.class).parser().apply(value);
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException("the policy must be guarded, manual or observe", e);
+        }
     }
 
     /** Parses the witnesses: the addresses that must be reachable before this host may force a new cluster. */
     private List<Witness> parseWitnesses(String value) {
         try {
-            return Stream.of(value.split("[,\\s]+", -1))
-                    .map(text -> SwarmReader.parseWitness(text, swarm.vips()))
-                    .toList();
+            return new ValueType<>(SwarmReader.ACCEPTED_WITNESSES, text -> SwarmReader.parseWitness(text, swarm.vips()))
+                    .list()
+                    .parser()
+                    .apply(value);
         } catch (IllegalArgumentException e) {
             throw new IllegalArgumentException(
                     "the witnesses must be " + SwarmReader.ACCEPTED_WITNESSES + "; separate them with commas", e);
@@ -118,7 +120,7 @@ public record EffectiveSettings(SwarmConfig swarm, AlertsConfig alerts, LocalSet
      */
     public static Optional<URI> parseAlertUrl(String value) {
         try {
-            return value.equals(OFF) ? Optional.empty() : Optional.of(AlertsReader.parseUrl(value));
+            return AlertsReader.parseUrl(value);
         } catch (IllegalArgumentException e) {
             // The cause is left out, because it quotes the URL.
             throw new IllegalArgumentException(

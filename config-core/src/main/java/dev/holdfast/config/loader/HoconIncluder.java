@@ -9,25 +9,36 @@ import com.typesafe.config.ConfigIncluderURL;
 import com.typesafe.config.ConfigObject;
 import com.typesafe.config.ConfigParseOptions;
 import com.typesafe.config.ConfigSyntax;
+import com.typesafe.config.ConfigUtil;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.config.report.ConfigFault;
 import dev.holdfast.config.report.ConfigFault.FaultReason;
 import dev.holdfast.config.report.Position;
 import java.io.File;
+import java.io.IOException;
 import java.net.URL;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.regex.PatternSyntaxException;
+import java.util.stream.StreamSupport;
 
 /**
  * Resolves HOCON's {@code include} statements for {@link HoconLoader}, in place of typesafe-config's default
- * includer. Only files can be included, and paths are relative to the including file. The depth and the number
+ * includer. Only files can be included, and paths are relative to the including file. Unlike in plain HOCON,
+ * a file name may be a glob pattern, and an include that matches no file is an error. The depth and the number
  * of includes are limited, so that a cycle is reported as an error.
  *
  * <p>Each file has its own instance. All instances of one load share the file counter and the texts read so far.
@@ -35,6 +46,13 @@ import java.util.concurrent.atomic.AtomicInteger;
 final class HoconIncluder implements ConfigIncluder, ConfigIncluderFile, ConfigIncluderURL, ConfigIncluderClasspath {
     private static final int MAX_DEPTH = 16;
     private static final int MAX_FILES = 256;
+    private static final Pattern GLOB = Pattern.compile("[*?\\[{]");
+    /** HOCON ends a line only at LF, so a comment would swallow the lines that follow a CR. */
+    private static final Pattern BARE_CARRIAGE_RETURN = Pattern.compile("[^\r\n]\r++[^\r\n]");
+    /** Matches {@code password = ab#cd}, which HOCON would cut off at the comment sign. */
+    private static final Pattern PASSWORD_BEFORE_COMMENT =
+            Pattern.compile("(?m)^[^#/\"\\n]*password\\h*+[=:]\\h*+[^\"\\s#}]{1,64}(#|//)");
+
     private static final Map<String, ConfigSyntax> SUFFIXES = new LinkedHashMap<>();
 
     static {
@@ -92,6 +110,20 @@ final class HoconIncluder implements ConfigIncluder, ConfigIncluderFile, ConfigI
 
     /** Parses a text and its includes, without resolving substitutions. */
     ConfigObject parse(String text, ConfigSyntax syntax) {
+        if (BARE_CARRIAGE_RETURN.matcher(text).find()) {
+            throw error(ConfigFault.ofFile(
+                    FaultReason.UNREADABLE,
+                    Position.of(currentFile),
+                    "its lines end with a carriage return (CR) alone; save it with LF or CRLF line endings"));
+        }
+        Matcher password = PASSWORD_BEFORE_COMMENT.matcher(text);
+        if (password.find()) {
+            int line = (int) text.substring(0, password.end()).lines().count();
+            throw error(ConfigFault.ofFile(
+                    FaultReason.SYNTAX,
+                    new Position(currentFile, line),
+                    "a password in double quotes if it contains # or //, or else a space before the comment"));
+        }
         textsByFile.put(currentFile, text);
         return ConfigFactory.parseString(
                         text,
@@ -123,24 +155,53 @@ final class HoconIncluder implements ConfigIncluder, ConfigIncluderFile, ConfigI
         } catch (InvalidPathException e) {
             throw includeError("a valid file name");
         }
-        List<Path> existingFiles =
-                listCandidates(resolved, target).stream().filter(Files::exists).toList();
-        if (existingFiles.isEmpty() && !context.parseOptions().getAllowMissing()) {
-            throw new IncludeException(ConfigFileReader.missingFileError(resolved));
+        List<Path> files = findFiles(resolved);
+        if (files.isEmpty()) {
+            throw error(new ConfigFault(
+                    FaultReason.NOT_FOUND,
+                    Position.of(currentFile),
+                    Optional.of("include " + ConfigUtil.quoteString(target)),
+                    /* value= */ Optional.empty(),
+                    "no file matches " + resolved + ", so correct the name or remove the include"));
         }
         ConfigObject included = ConfigFactory.empty().root();
-        for (Path file : existingFiles) {
+        for (Path file : files) {
             included = included.withFallback(read(file));
         }
         return included;
     }
 
-    /** Returns the file itself if its name has a known suffix, or else the file with each suffix appended. */
-    private static List<Path> listCandidates(Path file, String target) {
-        if (SUFFIXES.keySet().stream().anyMatch(target::endsWith)) {
-            return List.of(file);
+    /** Returns the files that a name stands for. Earlier ones take precedence. */
+    private List<Path> findFiles(Path name) {
+        List<Path> withSuffix = SUFFIXES.keySet().stream()
+                .map(suffix -> Path.of(name + suffix))
+                .filter(Files::exists)
+                .toList();
+        if (!withSuffix.isEmpty() && SUFFIXES.keySet().stream().noneMatch(name.toString()::endsWith)) {
+            return withSuffix;
         }
-        return SUFFIXES.keySet().stream().map(suffix -> Path.of(file + suffix)).toList();
+        String pattern = String.valueOf(name.getFileName());
+        if (GLOB.matcher(pattern).find() && !Files.exists(name)) {
+            return listMatches(name.resolveSibling(""), pattern);
+        }
+        // If it is unknown whether the file exists, reading it reports the cause.
+        return Files.notExists(name) ? List.of() : List.of(name);
+    }
+
+    /** Lists the matching files in reverse order of their names. As in a shell, a wildcard skips hidden files. */
+    private List<Path> listMatches(Path parent, String pattern) {
+        try (DirectoryStream<Path> matches = Files.newDirectoryStream(parent, pattern)) {
+            return StreamSupport.stream(matches.spliterator(), /* parallel= */ false)
+                    .filter(file -> pattern.startsWith(".")
+                            || !String.valueOf(file.getFileName()).startsWith("."))
+                    .filter(file -> !Files.isDirectory(file))
+                    .sorted(Comparator.reverseOrder())
+                    .toList();
+        } catch (NoSuchFileException e) {
+            return List.of();
+        } catch (IOException | DirectoryIteratorException | PatternSyntaxException e) {
+            throw includeError("a valid pattern in a directory that the current user can read");
+        }
     }
 
     private ConfigObject read(Path file) {
@@ -184,6 +245,10 @@ final class HoconIncluder implements ConfigIncluder, ConfigIncluderFile, ConfigI
                 Optional.of("include"),
                 /* value= */ Optional.empty(),
                 accepted);
+        return error(fault);
+    }
+
+    private static IncludeException error(ConfigFault fault) {
         return new IncludeException(new ConfigException(List.of(fault)));
     }
 }

@@ -49,9 +49,6 @@ public final class HoconLoader {
     private static final Pattern SECRET_LINE = Pattern.compile("(?i)pass|secret|alerts|://|\\bkey");
     private static final Pattern UNQUOTED_URL = Pattern.compile("url\\h*+[=:]\\h*+https?:");
 
-    private static final ValueType<String> NODE =
-            ValueType.matching("[A-Za-z0-9._-]{1,253}", "a name of 1..253 letters, digits, dots, - and _");
-
     private static final int MAX_PARSER_MESSAGE_LENGTH = 200;
 
     // A syntax error is checked for secrets in its own line and in this many neighboring lines.
@@ -159,10 +156,14 @@ public final class HoconLoader {
         Position position;
         try {
             ConfigResolveOptions options = resolving.appendResolver(new DefaultsResolver());
-            return includes.parse(text, ConfigSyntax.CONF)
-                    .toConfig()
-                    .resolve(options)
-                    .root();
+            ConfigObject unresolved = includes.parse(text, ConfigSyntax.CONF);
+            if (!unresolved.toConfig().isResolved() && SubstitutionLimit.isExceededBy(unresolved)) {
+                throw new ConfigException(List.of(ConfigFault.ofFile(
+                        FaultReason.UNREADABLE,
+                        Position.of(name),
+                        "its ${...} substitutions expand to too much text; check whether they multiply each other")));
+            }
+            return unresolved.toConfig().resolve(options).root();
         } catch (HoconIncluder.IncludeException e) {
             throw e.configException();
         } catch (com.typesafe.config.ConfigException e) {
@@ -211,7 +212,7 @@ public final class HoconLoader {
     }
 
     private HoldfastConfig readConfig(HoconSection holdfast, ConfigReport report) {
-        String node = holdfast.readOptional("node", NODE).orElseGet(hostName);
+        String node = holdfast.readOptional("node", ValueType.NODE).orElseGet(hostName);
 
         HoconSection log = holdfast.section("log");
         LogFormat logFormat = log.read("format", ValueType.oneOf(LogFormat.class));

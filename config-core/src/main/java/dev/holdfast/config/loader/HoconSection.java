@@ -12,6 +12,7 @@ import dev.holdfast.config.report.ConfigFault;
 import dev.holdfast.config.report.ConfigFault.FaultReason;
 import dev.holdfast.config.report.Suggestions;
 import dev.holdfast.config.script.Command;
+import dev.holdfast.vrrp.net.IpAddress;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -37,6 +38,9 @@ final class HoconSection {
     /** The defaults. Unlike with {@code ConfigFactory.defaultReference()}, system properties cannot override them. */
     static final Config REFERENCE =
             ConfigFactory.parseResources(HoconSection.class, "/reference.conf").resolve();
+
+    /** Describes, in error messages, what is wrong with a value that has bytes of another encoding. */
+    static final String ACCEPTED_ENCODING = "valid UTF-8; convert the file, for example with iconv -f latin1 -t utf-8";
 
     private static final ConfigObject EMPTY = ConfigFactory.empty().root();
 
@@ -187,6 +191,15 @@ final class HoconSection {
         return readItems(key, accepted, secret, (itemPath, value) -> parseScalar(itemPath, value, accepted, parser));
     }
 
+    /** Like {@link #readList}, but also accepts the items in one string, as on the command line. */
+    <T> List<T> readListOrString(String key, String accepted, Function<String, T> parser) {
+        if (findUserValue(key).filter(value -> !isCompound(value)).isEmpty()) {
+            return ListItem.values(readList(key, accepted, parser));
+        }
+        ValueType<List<T>> list = new ValueType<>(accepted, parser).list();
+        return readOptional(key, list).orElse(List.of());
+    }
+
     /** Reads a list in which each item is either a scalar for {@code parser} or an object for {@code objectReader}. */
     <T> List<ListItem<T>> readList(
             String key, String accepted, Function<String, T> parser, Function<HoconSection, Optional<T>> objectReader) {
@@ -240,17 +253,19 @@ final class HoconSection {
         for (String key : keys()) {
             if (!knownKeys.contains(key)) {
                 recordPosition(path(key), Objects.requireNonNull(userValues.get(key)));
-                report.addFault(FaultReason.UNKNOWN_KEY, path(key), describeAlternatives(key));
+                RemovedKeys.findAdvice(path(key))
+                        .ifPresentOrElse(
+                                advice -> report.addFault(FaultReason.REMOVED_KEY, path(key), advice),
+                                () -> report.addFault(FaultReason.UNKNOWN_KEY, path(key), describeAlternatives(key)));
             }
         }
     }
 
     private String describeAlternatives(String unknownKey) {
-        String validKeys = String.join(", ", knownKeys);
-        Optional<String> hint = findKeyForKeepalivedKeyword(unknownKey)
+        return findKeyForKeepalivedKeyword(unknownKey)
                 .map(key -> "the Holdfast equivalent is " + key)
-                .or(() -> Suggestions.closest(unknownKey, knownKeys).map(key -> "did you mean " + key + "?"));
-        return hint.map(text -> text + " (" + validKeys + ")").orElse(validKeys);
+                .or(() -> Suggestions.closest(unknownKey, knownKeys).map(key -> "did you mean " + key + "?"))
+                .orElseGet(() -> "the keys here are " + String.join(", ", knownKeys));
     }
 
     /** Returns the key of this section that replaces a keepalived keyword. The keyword's note starts with that key. */
@@ -304,12 +319,17 @@ final class HoconSection {
             return Optional.empty();
         }
         String text = text(value);
+        if (ConfigFileReader.hasInvalidBytes(text)) {
+            report.addFault(FaultReason.MALFORMED, fullKey, toDisplayValue(text), ACCEPTED_ENCODING);
+            return Optional.empty();
+        }
         try {
             return Optional.of(parser.apply(text));
         } catch (OutOfRangeException e) {
             report.addFault(FaultReason.OUT_OF_RANGE, fullKey, toDisplayValue(text), e.accepted());
         } catch (IllegalArgumentException e) {
-            report.addFault(FaultReason.MALFORMED, fullKey, toDisplayValue(text), accepted);
+            String hint = IpAddress.hasLeadingZero(text) ? "; remove the leading zeros, which can mean octal" : "";
+            report.addFault(FaultReason.MALFORMED, fullKey, toDisplayValue(text), accepted + hint);
         }
         return Optional.empty();
     }

@@ -7,7 +7,6 @@ import dev.holdfast.config.script.UnsafeScriptPath.ScriptWritePolicy;
 import dev.holdfast.config.text.Durations;
 import java.time.Duration;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 
 /**
@@ -75,15 +74,13 @@ final class HookReader {
 
     /** Parses a timeout, and returns empty for {@code off}. */
     private static Optional<Duration> parseTimeout(String text) {
-        return switch (text.toLowerCase(Locale.ROOT)) {
-            case "off", "false", "no" -> Optional.empty();
-            default -> {
-                Duration timeout = Durations.parse(text);
-                if (timeout.compareTo(MIN_TIMEOUT) < 0 || timeout.compareTo(MAX_TIMEOUT) > 0) {
-                    throw new OutOfRangeException(ACCEPTED_TIMEOUT);
-                }
-                yield Optional.of(timeout);
-            }
-        };
+        if (ValueType.isOff(text)) {
+            return Optional.empty();
+        }
+        Duration timeout = Durations.parse(text);
+        if (timeout.compareTo(MIN_TIMEOUT) < 0 || timeout.compareTo(MAX_TIMEOUT) > 0) {
+            throw new OutOfRangeException(ACCEPTED_TIMEOUT);
+        }
+        return Optional.of(timeout);
     }
 }

@@ -24,7 +24,6 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -41,8 +40,6 @@ final class InstanceReader {
     // tighter limit.
     private static final int MAX_IPV4_ADDRESSES = 255;
     private static final int MAX_IPV6_ADDRESSES = 90;
-
-    private static final int MAX_ROUTER_ID = 255;
 
     // Version 2 encodes the advertisement interval as 8 bits of seconds, version 3 as 12 bits of centiseconds.
     private static final ValueType<Duration> V2_ADVERTISEMENT_INTERVAL =
@@ -141,9 +138,9 @@ final class InstanceReader {
         Optional<String> validInterface =
                 section.readRequired("interface", NameRules.ACCEPTED_INTERFACE, NameRules::validateInterface);
         String interfaceName = validInterface.orElse("");
-        section.requirePresent("virtual-router-id", "a whole number 1..255");
-        int virtualRouterId = section.readOptional("virtual-router-id", ValueType.integer(1, MAX_ROUTER_ID))
-                .orElse(0);
+        section.requirePresent("virtual-router-id", ValueType.ROUTER_ID.accepted());
+        int virtualRouterId =
+                section.readOptional("virtual-router-id", ValueType.ROUTER_ID).orElse(0);
 
         // Each step adds to the builder, and may depend on the settings of the steps before it.
         InstanceSpec.Builder builder =
@@ -325,16 +322,18 @@ final class InstanceReader {
 
     /** Reads the time after which the kernel removes a VIP that the agent no longer renews; zero for never. */
     private static Duration readVipLifetime(HoconSection section, Duration automatic) {
-        return section.read("vip-lifetime", ACCEPTED_LIFETIME, text -> switch (text.toLowerCase(Locale.ROOT)) {
-            case "auto" -> automatic;
-            case "off", "false", "no" -> Duration.ZERO;
-            default -> {
-                Duration lifetime = Durations.parse(text);
-                if (lifetime.isZero() || lifetime.toNanosPart() != 0 || lifetime.compareTo(MAX_LIFETIME) > 0) {
-                    throw new OutOfRangeException(ACCEPTED_LIFETIME);
-                }
-                yield lifetime;
+        return section.read("vip-lifetime", ACCEPTED_LIFETIME, text -> {
+            if (ValueType.keyword(text).equals("auto")) {
+                return automatic;
             }
+            if (ValueType.isOff(text)) {
+                return Duration.ZERO;
+            }
+            Duration lifetime = Durations.parse(text);
+            if (lifetime.isZero() || lifetime.toNanosPart() != 0 || lifetime.compareTo(MAX_LIFETIME) > 0) {
+                throw new OutOfRangeException(ACCEPTED_LIFETIME);
+            }
+            return lifetime;
         });
     }
 }

@@ -20,7 +20,7 @@ import java.util.stream.Stream;
  * share one file.
  */
 final class PriorityReader {
-    private static final ValueType<Integer> PRIORITY = ValueType.integer(1, 255);
+    static final ValueType<Integer> PRIORITY = ValueType.integer(1, 255);
 
     private final ConfigReport report;
     private final String node;

@@ -24,6 +24,7 @@ final class SecretFileReader {
     static final String ACCEPTED_FILE = "the absolute path of a file that only its owner can read (chmod 600)";
     static final String ACCEPTED_CREDENTIAL = "the name of a credential that the unit loads (LoadCredential=NAME:PATH)";
 
+    private static final String PERMISSION_DENIED = "permission denied";
     /** The environment variable with the directory of a service's credentials; see systemd.exec(5). */
     private static final String CREDENTIALS_DIRECTORY = "CREDENTIALS_DIRECTORY";
 
@@ -94,48 +95,46 @@ final class SecretFileReader {
         if (!location.isWellFormed()) {
             // The value is hidden, because it may be the secret itself.
             String accepted = location.isFile() ? ACCEPTED_FILE : ACCEPTED_CREDENTIAL;
-            report.addFault(FaultReason.UNREADABLE, location.key(), ConfigFault.HIDDEN, accepted);
+            report.addFault(FaultReason.UNREADABLE, location.key(), ConfigFault.HIDDEN, "it must be " + accepted);
             return Optional.empty();
         }
         try {
             return Optional.of(location.isFile() ? readPrivateFile(location.name()) : readCredential(location.name()));
         } catch (InvalidPathException e) {
-            report.addFault(FaultReason.UNREADABLE, location.key(), ConfigFault.HIDDEN, ACCEPTED_FILE);
+            report.addFault(FaultReason.UNREADABLE, location.key(), ConfigFault.HIDDEN, "it must be " + ACCEPTED_FILE);
             return Optional.empty();
         } catch (UnreadableException e) {
             if (e.agentMayRead && secretsOptional) {
                 report.addWarning(
                         WarningReason.KEY_MISSING,
                         location.key(),
-                        location.name() + " cannot be read here, and the agent will not start without it; accepted: "
-                                + e.accepted);
+                        location.name() + " cannot be read here, and the agent will not start without it: "
+                                + e.getMessage());
                 return Optional.of(placeholder);
             }
-            report.addFault(FaultReason.UNREADABLE, location.key(), location.name(), e.accepted);
+            report.addFault(FaultReason.UNREADABLE, location.key(), location.name(), String.valueOf(e.getMessage()));
             return Optional.empty();
         }
     }
 
-    /** Thrown if a secret cannot be read. {@code accepted} describes a valid source for the error message. */
+    /** Thrown if a secret cannot be read. The message gives the cause. */
     private static final class UnreadableException extends Exception {
         private static final long serialVersionUID = 1L;
-        private final String accepted;
 
         /** Whether the agent might still read the secret: on another host, as another user, or under systemd. */
         private final boolean agentMayRead;
 
-        UnreadableException(String accepted) {
-            this(accepted, false);
+        UnreadableException(String cause) {
+            this(cause, false);
         }
 
         /** Creates the exception for a secret that is out of reach for this process, but perhaps not for the agent. */
-        static UnreadableException inaccessible(String accepted) {
-            return new UnreadableException(accepted, true);
+        static UnreadableException inaccessible(String cause) {
+            return new UnreadableException(cause, true);
         }
 
-        private UnreadableException(String accepted, boolean agentMayRead) {
-            super(accepted);
-            this.accepted = accepted;
+        private UnreadableException(String cause, boolean agentMayRead) {
+            super(cause);
             this.agentMayRead = agentMayRead;
         }
     }
@@ -146,14 +145,14 @@ final class SecretFileReader {
         Path file = Path.of(path);
         try {
             if (Files.getPosixFilePermissions(file).stream().anyMatch(GROUP_OR_OTHER_ACCESS::contains)) {
-                throw new UnreadableException("a file that only its owner can read: sudo chmod 600 " + path);
+                throw new UnreadableException("other users have access to it; run sudo chmod 600 " + path);
             }
         } catch (NoSuchFileException e) {
-            throw UnreadableException.inaccessible("a file that exists");
+            throw UnreadableException.inaccessible("the file does not exist");
         } catch (AccessDeniedException e) {
-            throw UnreadableException.inaccessible(ACCEPTED_FILE);
+            throw UnreadableException.inaccessible(PERMISSION_DENIED);
         } catch (IOException e) {
-            throw new UnreadableException(ACCEPTED_FILE);
+            throw new UnreadableException("it must be " + ACCEPTED_FILE);
         }
         return readStripped(file, ACCEPTED_FILE);
     }
@@ -162,7 +161,7 @@ final class SecretFileReader {
         String directory = environment.get(CREDENTIALS_DIRECTORY);
 
         if (directory == null) {
-            throw UnreadableException.inaccessible(ACCEPTED_CREDENTIAL);
+            throw UnreadableException.inaccessible("it must be " + ACCEPTED_CREDENTIAL);
         }
         // Do not check permissions: systemd sets them, and may let the service's group read the file.
         return readStripped(Path.of(directory).resolve(name), ACCEPTED_CREDENTIAL);
@@ -170,18 +169,23 @@ final class SecretFileReader {
 
     private static String readStripped(Path file, String accepted) throws UnreadableException {
         if (Files.exists(file) && !Files.isRegularFile(file)) {
-            throw new UnreadableException("a regular file");
+            throw new UnreadableException("it is not a regular file");
         }
         try (var in = Files.newInputStream(file)) {
             byte[] bytes = in.readNBytes(MAX_BYTES + 1);
             if (bytes.length > MAX_BYTES) {
-                throw new UnreadableException("a file of at most " + MAX_BYTES + " bytes");
+                throw new UnreadableException("it is larger than " + MAX_BYTES + " bytes");
             }
-            return new String(bytes, StandardCharsets.UTF_8).stripTrailing();
+            String text = new String(bytes, StandardCharsets.UTF_8);
+            // Dropping the mark would change the secret on this host only, and two hosts would then own the VIP.
+            if (text.startsWith("\uFEFF") || text.indexOf('\0') >= 0 || ConfigFileReader.hasInvalidBytes(text)) {
+                throw new UnreadableException("it must be UTF-8 text without a byte order mark");
+            }
+            return text.stripTrailing();
         } catch (AccessDeniedException e) {
-            throw UnreadableException.inaccessible(accepted);
+            throw UnreadableException.inaccessible(PERMISSION_DENIED);
         } catch (IOException e) {
-            throw new UnreadableException(accepted);
+            throw new UnreadableException("it must be " + accepted);
         }
     }
 }

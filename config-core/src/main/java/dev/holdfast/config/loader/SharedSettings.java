@@ -1,10 +1,12 @@
 package dev.holdfast.config.loader;
 
 import com.typesafe.config.Config;
+import com.typesafe.config.ConfigList;
 import com.typesafe.config.ConfigObject;
 import com.typesafe.config.ConfigRenderOptions;
 import com.typesafe.config.ConfigResolveOptions;
 import com.typesafe.config.ConfigUtil;
+import com.typesafe.config.ConfigValue;
 import com.typesafe.config.ConfigValueFactory;
 import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.config.InstanceConfig;
@@ -14,6 +16,7 @@ import dev.holdfast.vrrp.engine.spec.Transport;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -134,7 +137,7 @@ public final class SharedSettings {
     private List<String> privilegedPaths() {
         List<String> candidates = new ArrayList<>(PRIVILEGED_KEYS);
         if (settings.hasPath(REJOIN)
-                && "force".equalsIgnoreCase(settings.getAnyRef(REJOIN).toString())) {
+                && "force".equals(ValueType.keyword(settings.getAnyRef(REJOIN).toString()))) {
             candidates.add(REJOIN);
         }
         for (String section : List.of(INSTANCES, "vrrp.groups")) {
@@ -161,9 +164,25 @@ public final class SharedSettings {
 
     private static Config parse(String text, Optional<Path> directory, ConfigResolveOptions resolving)
             throws ConfigException {
-        return HoconLoader.parse(SOURCE_NAME, text, HoconIncluder.of(SOURCE_NAME, directory), resolving)
-                .toConfig()
-                .getConfig("holdfast");
+        ConfigObject root = HoconLoader.parse(SOURCE_NAME, text, HoconIncluder.of(SOURCE_NAME, directory), resolving);
+        return verbatim(root).atKey("root").getConfig("root.holdfast");
+    }
+
+    /** Turns the numbers that would be rendered differently into strings, so that the password 0815 keeps its zero. */
+    private static ConfigValue verbatim(ConfigValue value) {
+        if (value instanceof ConfigObject object) {
+            Map<String, ConfigValue> entries = new HashMap<>();
+            object.forEach((key, child) -> entries.put(key, verbatim(child)));
+            return ConfigValueFactory.fromMap(entries);
+        }
+        if (value instanceof ConfigList list) {
+            return ConfigValueFactory.fromIterable(
+                    list.stream().map(SharedSettings::verbatim).toList());
+        }
+        String written = HoconSection.text(value);
+        return written.equals(value.render(ConfigRenderOptions.concise()))
+                ? value
+                : ConfigValueFactory.fromAnyRef(written);
     }
 
     /** Validates the settings and converts them into a configuration. */
@@ -175,7 +194,7 @@ public final class SharedSettings {
     public Optional<Integer> priorityOf(String instance, String node) {
         return Optional.of(instancePath(instance, "priorities." + ConfigUtil.joinPath(node)))
                 .filter(settings::hasPath)
-                .map(settings::getInt);
+                .map(path -> PriorityReader.PRIORITY.parse("priority", settings.getString(path)));
     }
 
     /** Returns a copy in which a VRRP instance has this host's interface, priority and unicast peers. */

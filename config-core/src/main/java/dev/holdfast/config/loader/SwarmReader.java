@@ -2,7 +2,9 @@ package dev.holdfast.config.loader;
 
 import dev.holdfast.config.report.ConfigFault;
 import dev.holdfast.config.report.ConfigFault.FaultReason;
+import dev.holdfast.config.report.ConfigWarning.WarningReason;
 import dev.holdfast.config.script.Command;
+import dev.holdfast.config.text.Durations;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.config.HealConfig;
 import dev.holdfast.swarm.core.config.HealConfig.RejoinMode;
@@ -30,6 +32,9 @@ final class SwarmReader {
     static final String ACCEPTED_WITNESSES = "a list, each item " + Witness.ACCEPTED + ", but not a VIP";
 
     private static final Duration MIN_RECOVERY_DELAY = Duration.ofMillis(100);
+    /** Below this, a link that is renegotiated or a brief stall of the other managers counts as their loss. */
+    private static final Duration SHORT_RECOVERY_DELAY = Duration.ofSeconds(5);
+
     private static final Duration MIN_BACKOFF = HealConfig.defaults().backoffMin();
     private static final Duration DAY = Duration.ofDays(1);
     private static final Duration HOUR = Duration.ofHours(1);
@@ -79,8 +84,18 @@ final class SwarmReader {
         initialPolicy = heal.readOptional("initial-policy", ValueType.oneOf(RecoveryPolicy.class));
         RecoveryPolicy policy = heal.has("policy") ? ownOrDefault : initialPolicy.orElse(ownOrDefault);
         Duration recoveryDelay = heal.read("hold", ValueType.duration(MIN_RECOVERY_DELAY, HOUR));
-        List<HoconSection.ListItem<Witness>> witnesses =
-                heal.readList("witnesses", ACCEPTED_WITNESSES, text -> parseWitness(text, vips));
+        if (recoveryDelay.compareTo(SHORT_RECOVERY_DELAY) < 0) {
+            report.addWarning(
+                    WarningReason.RECOVERY_DELAY_SHORT,
+                    heal.path("hold"),
+                    "with only " + Durations.format(recoveryDelay) + ", a brief network interruption can cause a forced"
+                            + " recovery, which stops the services; use at least "
+                            + Durations.format(SHORT_RECOVERY_DELAY)
+                            + ", or remove the key for the default of "
+                            + Durations.format(HealConfig.defaults().recoveryDelay()));
+        }
+        List<Witness> witnesses =
+                heal.readListOrString("witnesses", ACCEPTED_WITNESSES, text -> parseWitness(text, vips));
         List<String> fenceCheck =
                 heal.readCommand("fence-check").map(Command::argv).orElse(List.of());
         HoconSection backoff = heal.section("backoff");
@@ -94,7 +109,7 @@ final class SwarmReader {
         return new HealConfig(
                 policy,
                 recoveryDelay,
-                HoconSection.ListItem.values(witnesses),
+                witnesses,
                 fenceCheck,
                 MIN_BACKOFF,
                 maxBackoff,
@@ -158,7 +173,7 @@ final class SwarmReader {
             case Witness.Gateway() -> false;
             case Witness.Host(InetAddress address) -> vips.contains(address);
             case Witness.Tcp(Endpoint endpoint) ->
-                vips.stream().anyMatch(vip -> vip.getHostAddress().equals(endpoint.host()));
+                endpoint.address().filter(vips::contains).isPresent();
         };
         if (isVirtual) {
             throw new OutOfRangeException(ACCEPTED_WITNESSES);

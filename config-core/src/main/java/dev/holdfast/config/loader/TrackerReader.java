@@ -19,7 +19,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiFunction;
@@ -169,7 +168,7 @@ final class TrackerReader {
     }
 
     private static URI parseUrl(String text) {
-        URI url = URI.create(text);
+        URI url = URI.create(text.strip());
         String scheme = String.valueOf(url.getScheme());
         boolean isHttp = scheme.equalsIgnoreCase("http") || scheme.equalsIgnoreCase("https");
         boolean isPortValid = url.getPort() != 0 && url.getPort() <= SocketAddresses.MAX_PORT;
@@ -215,12 +214,10 @@ final class TrackerReader {
     }
 
     private Optional<SwarmTracking> parseSwarmTracking(String text) {
-        return switch (text.toLowerCase(Locale.ROOT)) {
-            case "on", "true", "yes" -> Optional.of(SwarmTracking.ON);
-            case "auto" -> swarmEnabled ? Optional.of(SwarmTracking.AUTO) : Optional.empty();
-            case "off", "false", "no" -> Optional.empty();
-            default -> throw new IllegalArgumentException(text);
-        };
+        if (ValueType.keyword(text).equals("auto")) {
+            return swarmEnabled ? Optional.of(SwarmTracking.AUTO) : Optional.empty();
+        }
+        return ValueType.BOOLEAN.parser().apply(text) ? Optional.of(SwarmTracking.ON) : Optional.empty();
     }
 
     private List<TrackerReference> readReferences(HoconSection section, TrackerKind kind) {

@@ -7,23 +7,72 @@ import java.util.Locale;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
- * A type of scalar configuration value, such as an integer in a range, which {@link HoconSection} reads.
+ * A type of scalar configuration value, such as an integer in a range, with the parser that the configuration
+ * file, the command line and the environment share.
  *
  * @param accepted describes the valid values in error messages
  * @param parser converts the text of a value. It throws {@link IllegalArgumentException} for malformed text, and
  *     {@link OutOfRangeException} for a well-formed value that is not accepted
  */
-record ValueType<T>(String accepted, Function<String, T> parser) {
+public record ValueType<T>(String accepted, Function<String, T> parser) {
     static final ValueType<Boolean> BOOLEAN = new ValueType<>("true or false", ValueType::parseBoolean);
 
+    /** The name of a host in the cluster. */
+    public static final ValueType<String> NODE =
+            matching("[A-Za-z0-9._-]{1,253}", "a name of 1..253 letters, digits, dots, - and _");
+
+    /** The ID of a virtual router. */
+    public static final ValueType<Integer> ROUTER_ID = integer(1, 255);
+
+    /**
+     * Parses a value from the command line or the environment.
+     *
+     * @param name what the value is, such as {@code priority}
+     * @throws IllegalArgumentException with a sentence for the user, which quotes the text
+     */
+    public T parse(String name, String text) {
+        try {
+            return parser.apply(text.strip());
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException("\"" + text + "\" is not a valid " + name + "; use " + accepted, e);
+        }
+    }
+
+    /** Splits a list at commas and whitespace. */
+    public static List<String> split(String text) {
+        return Stream.of(text.split("[,\\s]+")).filter(item -> !item.isEmpty()).toList();
+    }
+
+    /** Returns the type of one or more such values, separated as for {@link #split}. */
+    ValueType<List<T>> list() {
+        return new ValueType<>(accepted, text -> {
+            List<String> items = split(text);
+            if (items.isEmpty()) {
+                throw new IllegalArgumentException(accepted);
+            }
+            return items.stream().map(parser).toList();
+        });
+    }
+
+    /** Returns a keyword in its canonical form, so that case, surrounding whitespace and _ for - do not matter. */
+    public static String keyword(String text) {
+        return text.strip().toLowerCase(Locale.ROOT).replace('_', '-');
+    }
+
+    /** Returns whether the text is one of the words that turn something off. */
+    static boolean isOff(String text) {
+        return List.of("false", "no", "off").contains(keyword(text));
+    }
+
     private static boolean parseBoolean(String text) {
-        return switch (text.toLowerCase(Locale.ROOT)) {
-            case "true", "yes", "on" -> true;
-            case "false", "no", "off" -> false;
-            default -> throw new IllegalArgumentException("not a boolean");
-        };
+        boolean isOn = List.of("true", "yes", "on").contains(keyword(text));
+        if (!isOn && !isOff(text)) {
+            throw new IllegalArgumentException("not a boolean");
+        }
+        return isOn;
     }
 
     /** Returns the type of the texts that match a regular expression as a whole. */
@@ -38,14 +87,14 @@ record ValueType<T>(String accepted, Function<String, T> parser) {
     }
 
     /** Returns the type of the integers from {@code min} to {@code max}, inclusive. */
-    static ValueType<Integer> integer(int min, int max) {
+    public static ValueType<Integer> integer(int min, int max) {
         String accepted = "a whole number " + min + ".." + max;
         return new ValueType<>(accepted, text -> {
             // Any 18 digits fit into a long.
-            if (!text.matches("[+-]?\\d{1,18}")) {
+            if (!text.strip().matches("[+-]?\\d{1,18}")) {
                 throw new IllegalArgumentException(accepted);
             }
-            long number = Long.parseLong(text);
+            long number = Long.parseLong(text.strip());
             if (number < min || number > max) {
                 throw new OutOfRangeException(accepted);
             }
@@ -86,16 +135,12 @@ record ValueType<T>(String accepted, Function<String, T> parser) {
 
     /** Returns the type that accepts only the given constants of an enum. */
     static <E extends Enum<E>> ValueType<E> oneOf(List<E> choices) {
-        String accepted = choices.stream().map(ValueType::spell).collect(Collectors.joining(", "));
+        String accepted = choices.stream().map(choice -> keyword(choice.name())).collect(Collectors.joining(", "));
         return new ValueType<>(
                 accepted,
                 text -> choices.stream()
-                        .filter(choice -> spell(choice).equals(text.toLowerCase(Locale.ROOT)))
+                        .filter(choice -> keyword(choice.name()).equals(keyword(text)))
                         .findFirst()
                         .orElseThrow(() -> new OutOfRangeException(accepted)));
-    }
-
-    private static String spell(Enum<?> constant) {
-        return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 }

@@ -11,7 +11,8 @@ import java.util.Optional;
  * @param key the full key, such as {@code holdfast.vrrp.instances.VI_1.priority}, or in a keepalived.conf the
  *     keyword with its enclosing blocks; empty if the error concerns the whole file
  * @param value the invalid value as written, or {@link #HIDDEN} for a secret; empty if there is none to show
- * @param accepted a phrase that describes what would be valid, such as "a whole number 1..255"
+ * @param accepted a phrase that describes what would be valid, such as "a whole number 1..255"; for a reason that
+ *     has no valid alternative, such as an unreadable file, it gives the cause or the remedy
  */
 public record ConfigFault(
         FaultReason reason, Position position, Optional<String> key, Optional<String> value, String accepted) {
@@ -28,7 +29,12 @@ public record ConfigFault(
         StringBuilder text = new StringBuilder().append(position).append(": ");
         key.ifPresent(name -> text.append(name).append(' '));
         value.ifPresent(written -> text.append("= ").append(written).append(' '));
-        return text + reason.phrase() + "; accepted: " + accepted;
+        String separator = switch (reason) {
+            case UNREADABLE -> ": ";
+            case UNKNOWN_KEY, REMOVED_KEY, NOT_FOUND -> "; ";
+            default -> "; accepted: ";
+        };
+        return text + reason.phrase() + separator + accepted;
     }
 
     /**
@@ -52,6 +58,10 @@ public record ConfigFault(
         SYNTAX("has a syntax error"),
         /** The key does not exist, usually because of a typo. */
         UNKNOWN_KEY("is not a known key"),
+        /** An earlier release had the key. */
+        REMOVED_KEY("was removed"),
+        /** A file has nothing that could be loaded, or an {@code include} has no file to read. */
+        NOT_FOUND("was not found"),
         /** A keepalived.conf uses a feature that Holdfast does not have, and ignoring it would change the failover. */
         UNSUPPORTED("is not supported"),
         /** A required key is missing. */

@@ -55,6 +55,10 @@ public record ConfigWarning(WarningReason reason, Position position, Optional<St
         NO_INSTANCES,
         /** The members of a sync group have different priorities. */
         GROUP_PRIORITIES,
+        /** The recovery delay is so short that a brief interruption can cause a forced recovery. */
+        RECOVERY_DELAY_SHORT,
+        /** A VIP is the network or broadcast address of its subnet. */
+        ADDRESS_RESERVED,
         /** A script or check that no instance tracks is never run. */
         UNUSED_TRACKER,
         /** A line or an option of a keepalived.conf is dropped, for example because it is unknown or misplaced. */

@@ -3,17 +3,22 @@ package dev.holdfast.config.text;
 import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigValueFactory;
 import java.time.Duration;
+import java.util.Locale;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Parses and formats the durations of a configuration, in HOCON's syntax: {@code 100ms}, {@code 30 seconds}. */
+/** Parses and formats the durations of a configuration, such as {@code 100ms}, {@code 30 Sec} or {@code 1m30s}. */
 public final class Durations {
     /** Describes a valid duration in error messages. */
     public static final String ACCEPTED = "a duration with a unit (ms, s, m, h or d), such as 100ms, 1.5s or 10m";
 
     private static final Pattern NUMBER_WITH_UNIT =
-            Pattern.compile("(?<whole>\\d{1,18})(?:\\.(?<fraction>\\d{1,9}))?\\h*(?<unit>[a-z]+)");
+            Pattern.compile("(?=\\.?\\d)(?<whole>\\d{0,18})(?:\\.(?<fraction>\\d{1,9}))?\\h*(?<unit>[a-z]++)\\h*");
+    /** The usual abbreviations that HOCON lacks. */
+    private static final Map<String, String> UNIT_ALIASES = Map.of(
+            "msec", "ms", "msecs", "ms", "sec", "s", "secs", "s", "min", "m", "mins", "m", "hr", "h", "hrs", "h");
 
     private static final long SECONDS_PER_MINUTE = TimeUnit.MINUTES.toSeconds(1);
     private static final long SECONDS_PER_HOUR = TimeUnit.HOURS.toSeconds(1);
@@ -24,30 +29,42 @@ public final class Durations {
     private Durations() {}
 
     /**
-     * Parses an unsigned decimal number with any of HOCON's time units. Unlike in plain HOCON, the unit is required
-     * for all numbers except 0: HOCON would read {@code 30} as milliseconds, where most users mean seconds. Durations
-     * are capped at about 292 years.
+     * Parses one or more unsigned decimal numbers with their units, in any letter case. Unlike in plain HOCON, the unit
+     * is required for all numbers except 0: HOCON would read {@code 30} as milliseconds, where most users mean seconds.
+     * Each number is capped at about 292 years.
      *
      * @throws IllegalArgumentException if the text is not such a duration
      */
     public static Duration parse(String text) {
-        if (text.equals("0")) {
+        String normalized = text.strip().toLowerCase(Locale.ROOT);
+        if (normalized.equals("0")) {
             return Duration.ZERO;
         }
-        Matcher matcher = NUMBER_WITH_UNIT.matcher(text);
-        if (!matcher.matches()) {
-            throw new IllegalArgumentException(ACCEPTED);
-        }
-        String fraction = matcher.group("fraction");
+        Duration sum = Duration.ZERO;
+        Matcher matcher = NUMBER_WITH_UNIT.matcher(normalized);
+        do {
+            if (!matcher.lookingAt()) {
+                throw new IllegalArgumentException(ACCEPTED);
+            }
+            sum = sum.plus(parsePart(matcher));
+            matcher.region(matcher.end(), normalized.length());
+        } while (matcher.regionStart() < normalized.length());
+        return sum;
+    }
+
+    private static Duration parsePart(Matcher part) {
+        String unit = UNIT_ALIASES.getOrDefault(part.group("unit"), part.group("unit"));
+        Duration whole = parseHocon("0" + part.group("whole") + unit);
+        String fraction = part.group("fraction");
         if (fraction == null) {
-            return parseHocon(text);
+            return whole;
         }
         // typesafe-config truncates a floating-point product, so 2.01s would be one nanosecond short and fail a check
         // for whole centiseconds. Round the fraction separately instead.
-        String unit = matcher.group("unit");
+
         long fractionNanos = Math.round(Double.parseDouble("0." + fraction)
                 * (double) parseHocon("1" + unit).toNanos());
-        return parseHocon(matcher.group("whole") + unit).plusNanos(fractionNanos);
+        return whole.plusNanos(fractionNanos);
     }
 
     private static Duration parseHocon(String text) {

@@ -121,7 +121,7 @@ class AuthenticationReaderTest {
             keys { 1 { secret = short } }           | keys.1.secret     | OUT_OF_RANGE       | 32..64 bytes
             keys { 1 { secret = "hex:xy" } }        | keys.1.secret     | OUT_OF_RANGE       | hexadecimal
             keys { 1 { file = key } }               | keys.1.file       | UNREADABLE         | absolute
-            keys { 1 { file = /no-such-key } }      | keys.1.file       | UNREADABLE         | exists
+            keys { 1 { file = /no-such-key } }      | keys.1.file       | UNREADABLE         | does not exist
             keys { 1 { credential = none } }        | keys.1.credential | UNREADABLE         | LoadCredential
             keys { 1 { credential = ../a } }        | keys.1.credential | UNREADABLE         | LoadCredential
             keys { 1 { secret = "%1$s" } }, active-key = 2 | active-key | DANGLING_REFERENCE | [1]

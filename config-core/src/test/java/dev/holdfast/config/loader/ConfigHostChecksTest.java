@@ -10,6 +10,7 @@ import dev.holdfast.config.script.Command;
 import dev.holdfast.config.script.UnsafeScriptPath;
 import dev.holdfast.config.script.UnsafeScriptPath.ScriptWritePolicy;
 import dev.holdfast.config.user.User;
+import dev.holdfast.vrrp.engine.spec.VipAddress;
 import java.net.InetAddress;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -105,6 +106,13 @@ class ConfigHostChecksTest {
         @Override
         public Optional<String> masterOf(String interfaceName) {
             return Optional.ofNullable(bridgeByPort.get(interfaceName));
+        }
+
+        @Override
+        public List<VipAddress> addresses() {
+            return addresses.stream()
+                    .map(address -> VipAddress.parse(address + "/24"))
+                    .toList();
         }
 
         @Override
@@ -286,5 +294,21 @@ class ConfigHostChecksTest {
         assertThat(host.hasFile(Path.of("/bin"))).isFalse();
         assertThat(host.canExecute(Path.of("/bin/sh"))).isTrue();
         assertThat(host.hasAddress(InetAddress.ofLiteral("192.0.2.1"))).isFalse();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "10.0.0.255, true",
+        "10.0.0.0/24, true",
+        "10.9.0.127/25, true",
+        "10.9.0.255, false",
+        "10.9.0.255/31, false"
+    })
+    void warnsAboutNetworkOrBroadcastAddress(String vip, boolean isReserved) throws ConfigException {
+        LoadedConfig loaded = new HoconLoader(Map.of(), () -> "a").load("a.conf", CONFIG.replace("10.0.0.70/24", vip));
+
+        assertThat(ConfigHostChecks.run(loaded, new FakeHost().withAddress("10.0.0.60")))
+                .filteredOn(warning -> warning.reason() == WarningReason.ADDRESS_RESERVED)
+                .hasSize(isReserved ? 1 : 0);
     }
 }

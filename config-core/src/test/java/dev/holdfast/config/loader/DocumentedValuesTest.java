@@ -117,8 +117,11 @@ class DocumentedValuesTest {
                             && fault.key().orElseThrow().endsWith(".no-such-key"))
                     .findFirst();
             if (unknown.isPresent() && !block.endsWith("keys.NAME")) {
-                Stream<String> keys =
-                        Stream.of(unknown.get().accepted().split(", ")).map(key -> block + "." + key);
+                Stream<String> keys = Stream.of(unknown.get()
+                                .accepted()
+                                .replace("the keys here are ", "")
+                                .split(", "))
+                        .map(key -> block + "." + key);
                 if (block.endsWith("[]")) {
                     return keys;
                 }

@@ -726,19 +726,19 @@ class HoconLoaderTest {
         Path large = Files.write(dir.resolve("large.conf"), new byte[(1 << 20) + 1]);
 
         assertThat(catchThrowableOfType(ConfigException.class, () -> loadFile(missing)))
-                .hasMessage(missing + ": cannot be read; accepted: a file that exists");
+                .hasMessage(missing + ": cannot be read: the file does not exist");
         assertThat(catchThrowableOfType(ConfigException.class, () -> loadFile(dir)))
-                .hasMessageContaining("not a directory");
+                .hasMessageContaining("it is a directory");
         // Reading a FIFO without a writer would block forever, and /dev/zero never ends.
         Path fifo = dir.resolve("fifo");
         assertThat(new ProcessBuilder("mkfifo", fifo.toString()).start().waitFor())
                 .isZero();
         for (Path special : List.of(fifo, Files.createSymbolicLink(dir.resolve("zero.conf"), Path.of("/dev/zero")))) {
             assertThat(catchThrowableOfType(ConfigException.class, () -> loadFile(special)))
-                    .hasMessage(special + ": cannot be read; accepted: a regular file");
+                    .hasMessage(special + ": cannot be read: it is not a regular file");
         }
         assertThat(catchThrowableOfType(ConfigException.class, () -> loadFile(large)))
-                .hasMessageContaining("at most");
+                .hasMessageContaining("larger than");
     }
 
     @Test
@@ -786,8 +786,8 @@ class HoconLoaderTest {
     @CsvSource(quoteCharacter = '`', delimiter = '|', textBlock = """
                     include "main.conf"                            | a file includes itself
                     include "main"\\ninclude "main"                | a file includes itself
-                    include required("nowhere")                    | nowhere: cannot be read; accepted: a file that exists
-                    include required(file("nowhere.conf"))         | nowhere.conf: cannot be read; accepted: a file that exists
+                    include required("nowhere")                    | no file matches
+                    include required(file("nowhere.conf"))         | no file matches
                     include url("http://127.0.0.1:1/holdfast.conf")| a file name; url(...) cannot be included
                     include classpath("version")                   | a file name; classpath(...) cannot be included
                     include "a\\u0000b"                            | a valid file name
@@ -798,13 +798,6 @@ class HoconLoaderTest {
         assertThat(catchThrowableOfType(ConfigException.class, () -> loadFile(main)))
                 .hasMessageContaining(expected)
                 .hasMessageContaining(dir.toString());
-    }
-
-    @Test
-    void ignoresMissingOptionalInclude(@TempDir Path dir) throws Exception {
-        Path main = Files.writeString(dir.resolve("main.conf"), "include \"nowhere\"\nholdfast {}\n");
-
-        assertThat(loadFile(main).config().node()).isNotEmpty();
     }
 
     @ParameterizedTest

@@ -161,10 +161,10 @@ class PeersReaderTest {
                 .isZero();
         assertThat(faults("secret.file = \"" + fifo + "\""))
                 .extracting(ConfigFault::accepted)
-                .containsExactly("a regular file");
+                .containsExactly("it is not a regular file");
         Path large = writeFile("large", "a".repeat(5000), "rw-------");
         assertThat(faults("secret.file = \"" + large + "\""))
                 .extracting(ConfigFault::accepted)
-                .containsExactly("a file of at most 4096 bytes");
+                .containsExactly("it is larger than 4096 bytes");
     }
 }

@@ -31,7 +31,14 @@ class DurationsTest {
         "1 day, PT24H",
         "500 millis, PT0.5S",
         "1.5 hours, PT1H30M",
-        "250us, PT0.00025S"
+        "250us, PT0.00025S",
+        "1S, PT1S",
+        "' 30 Sec ', PT30S",
+        "5min, PT5M",
+        "2 hrs, PT2H",
+        ".5s, PT0.5S",
+        "1m30s, PT1M30S",
+        "1h 30m, PT1H30M"
     })
     void parsesNumberWithUnit(String text, Duration time) {
         assertThat(Durations.parse(text)).isEqualTo(time);
@@ -39,8 +46,7 @@ class DurationsTest {
 
     @ParameterizedTest
     @ValueSource(
-            strings = {"", "1", "30", "-1s", "+1s", "1 fortnight", "1S", "s", ".5s", "1.s", "1e3s", "1s ", "1s2ms", "٣s"
-            })
+            strings = {"", "1", "30", "-1s", "+1s", "1 fortnight", "s", "1.s", "1e3s", "1,5s", "1m30", "1 000ms", "٣s"})
     void rejectsMalformedText(String text) {
         assertThatIllegalArgumentException().isThrownBy(() -> Durations.parse(text));
     }

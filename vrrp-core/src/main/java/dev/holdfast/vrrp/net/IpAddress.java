@@ -3,6 +3,7 @@ package dev.holdfast.vrrp.net;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.nio.ByteBuffer;
+import java.util.regex.Pattern;
 
 /**
  * An IPv4 or IPv6 address. Unlike {@link InetAddress}, it is cheap to compare and never causes a DNS lookup. Code that
@@ -14,6 +15,7 @@ import java.nio.ByteBuffer;
  */
 public record IpAddress(IpFamily family, long high, long low) implements Comparable<IpAddress> {
     private static final int IPV6_GROUPS = 8;
+    private static final Pattern LEADING_ZERO = Pattern.compile("\\b(?=(\\d{1,3}\\.){3}\\d)(\\d+\\.){0,3}0\\d");
 
     /** Creates an address from 4 (IPv4) or 16 (IPv6) bytes in network byte order. */
     public static IpAddress of(byte[] bytes) {
@@ -31,16 +33,26 @@ public record IpAddress(IpFamily family, long high, long low) implements Compara
      * @throws IllegalArgumentException if the text is neither a dotted-quad IPv4 address nor an IPv6 address
      */
     public static IpAddress parse(String text) {
-        boolean looksNumeric =
-                text.indexOf(':') >= 0 ? text.indexOf('%') < 0 : text.matches("\\d{1,3}(\\.\\d{1,3}){3}");
-        if (looksNumeric) {
+        String literal = text.strip();
+        boolean isDottedQuad = literal.matches("\\d{1,3}(\\.\\d{1,3}){3}");
+        if (isDottedQuad && hasLeadingZero(literal)) {
+            // ip(8) and ping read 070 as 56, whereas Java reads it as 70.
+            throw new IllegalArgumentException(
+                    "\"" + text + "\" has a leading zero, which some programs read as octal");
+        }
+        if (isDottedQuad || (literal.indexOf(':') >= 0 && literal.indexOf('%') < 0)) {
             try {
-                return of(InetAddress.ofLiteral(text).getAddress());
+                return of(InetAddress.ofLiteral(literal).getAddress());
             } catch (IllegalArgumentException e) {
                 // Fall through, so that all invalid input gets the same message.
             }
         }
         throw new IllegalArgumentException("\"" + text + "\" is not an IPv4 or IPv6 address");
+    }
+
+    /** {@return whether the text contains an IPv4 address that {@link #parse} rejects for a leading zero} */
+    public static boolean hasLeadingZero(String text) {
+        return LEADING_ZERO.matcher(text).find();
     }
 
     /** Replaces the generated method, whose method handles are slow without the C2 compiler that the agent disables. */

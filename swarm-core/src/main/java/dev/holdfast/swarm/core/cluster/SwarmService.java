@@ -7,6 +7,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * The parts of a Swarm service's spec that self-healing uses.
@@ -170,7 +171,7 @@ public record SwarmService(
 
     /** Returns whether the labels allow a task to start without its predecessor's data. */
     public static boolean isMovable(Map<String, String> labels) {
-        return "movable".equals(labels.get(DATA_LABEL));
+        return labels.getOrDefault(DATA_LABEL, "").strip().equalsIgnoreCase("movable");
     }
 
     /**
@@ -184,7 +185,7 @@ public record SwarmService(
     /** Returns whether the labels of a service or a standalone container mark it as essential, as is the default. */
     public static boolean isEssential(Map<String, String> labels) {
         return !List.of("false", "no", "off", "0")
-                .contains(labels.getOrDefault(ESSENTIAL_LABEL, "").toLowerCase(Locale.ROOT));
+                .contains(labels.getOrDefault(ESSENTIAL_LABEL, "").strip().toLowerCase(Locale.ROOT));
     }
 
     /**
@@ -217,7 +218,8 @@ public record SwarmService(
     /** Returns whether an operator has abandoned the service's data on the host. */
     public boolean isDataAbandonedOn(String host) {
         String hosts = labels.get(ABANDON_LABEL);
-        return hosts != null && List.of(hosts.split(",", -1)).contains(host);
+        return hosts != null
+                && Stream.of(hosts.split(",", -1)).map(String::strip).anyMatch(host::equals);
     }
 
     /**

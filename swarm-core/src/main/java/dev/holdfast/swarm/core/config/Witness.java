@@ -51,7 +51,7 @@ public sealed interface Witness {
         }
         if (value.toLowerCase(Locale.ROOT).startsWith("tcp:")) {
             // The default port is invalid, which makes the port mandatory.
-            return Endpoint.parse(value.substring("tcp:".length()), -1).map(Tcp::new);
+            return Endpoint.parse(value.replaceFirst("(?i)^tcp:(//)?", ""), -1).map(Tcp::new);
         }
         return AdvertiseAddress.parseLiteral(value)
                 .filter(Witness::canBeRemoteHost)

@@ -3,6 +3,9 @@ package dev.holdfast.vrrp.engine.spec;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.net.IpFamily;
 import dev.holdfast.vrrp.net.IpPrefix;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * A virtual IP (VIP), which is assigned to whichever host is MASTER.
@@ -30,7 +33,7 @@ public record VipAddress(IpAddress address, int prefixLength, AddressOptions opt
             IpAddress address = IpAddress.parse(text);
             return new VipAddress(address, address.family().addressBytes() * 8);
         }
-        String prefix = text.substring(slash + 1);
+        String prefix = text.substring(slash + 1).strip();
         if (!prefix.matches("\\d{1,3}")) {
             throw new IllegalArgumentException("\"" + text + "\" is not ADDRESS/PREFIX");
         }
@@ -50,6 +53,29 @@ public record VipAddress(IpAddress address, int prefixLength, AddressOptions opt
     /** Returns whether the host should avoid this VIP as a source address. */
     public boolean isDeprecated() {
         return options.deprecated().orElse(address.family() == IpFamily.IPV6 && prefixLength == IPV6_HOST);
+    }
+
+    /**
+     * Explains why clients cannot use this VIP, if it is the network or broadcast address of its own subnet or of one
+     * of the host's.
+     */
+    public Optional<String> whyReserved(List<VipAddress> hostAddresses) {
+        return Stream.concat(Stream.of(this), hostAddresses.stream())
+                .filter(subnet -> subnet.reserves(address))
+                .map(subnet -> IpPrefix.containing(subnet.address, subnet.prefixLength))
+                .map(subnet -> address + " is the " + (subnet.address().equals(address) ? "network" : "broadcast")
+                        + " address of " + subnet + "; choose an unused host address as the VIP")
+                .findFirst();
+    }
+
+    /** Returns whether another address is the network address or the IPv4 broadcast address of this subnet. */
+    public boolean reserves(IpAddress other) {
+        int hostBits = address.family().addressBytes() * 8 - prefixLength;
+        IpAddress network = IpPrefix.containing(address, prefixLength).address();
+        boolean isBroadcast = address.family() == IpFamily.IPV4
+                && other.equals(new IpAddress(IpFamily.IPV4, 0, network.low() | ((1L << hostBits) - 1)));
+        // A point-to-point subnet has neither (RFC 3021 and RFC 6164).
+        return hostBits > 1 && (other.equals(network) || isBroadcast);
     }
 
     /** Returns whether another address is in this VIP's subnet. */
