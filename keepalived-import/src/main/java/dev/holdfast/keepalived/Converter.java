@@ -71,6 +71,15 @@ final class Converter {
         List<Line> lines = preprocessor.read(text);
         linesForOtherHosts = preprocessor.linesForOtherHosts();
         List<Statement> statements = KeepalivedParser.parse(lines, diagnostics);
+        if (!statements.isEmpty()
+                && statements.stream().noneMatch(statement -> Keywords.isKnown(statement.keyword()))) {
+            diagnostics.fault(
+                    FaultReason.NOT_FOUND,
+                    Position.of(file),
+                    "vrrp_instance",
+                    "",
+                    "this file is not a keepalived.conf");
+        }
         // Global definitions also apply to the blocks above them.
         for (Statement statement : statements) {
             if (statement.keyword().equals("global_defs")) {

@@ -117,13 +117,13 @@ final class IncludeFiles {
             default -> false;
         };
         if (isError) {
-            diagnostics.fault(FaultReason.UNREADABLE, at, keyword, pattern, "files that exist");
-        } else if (!isPattern(pattern) || pattern.startsWith("\"")) {
+            diagnostics.fault(FaultReason.UNREADABLE, at, keyword, pattern, "no file matches");
+        } else {
             diagnostics.warn(
                     WarningReason.NOT_INCLUDED,
                     at,
                     keyword,
-                    "there is no file " + pattern + "; nothing is included"
+                    (isPattern(pattern) ? "no file matches " : "there is no file ") + pattern + "; nothing is included"
                             + (pattern.startsWith("\"") ? "; keepalived reads the quotes as part of the name" : ""));
         }
     }

@@ -122,6 +122,15 @@ public final class KeepalivedImporter {
     /** Validates a conversion, and adds warnings about local scripts that would interfere with Holdfast. */
     private static ImportResult validateWithScripts(ConversionResult conversion) throws ConfigException {
         LoadedConfig loaded = loadForAnyHost(conversion);
+        if (loaded.config().vrrp().instances().isEmpty()) {
+            ConfigFault fault = new ConfigFault(
+                    FaultReason.NOT_FOUND,
+                    Position.of(conversion.file()),
+                    Optional.of("vrrp_instance"),
+                    /* value= */ Optional.empty(),
+                    "there is nothing to import");
+            throw new ConfigException(List.of(fault), conversion.warnings());
+        }
         Stream<ConfigWarning> scriptWarnings = ConfigHostChecks.run(loaded, Host.ofThisHost()).stream()
                 .filter(warning -> warning.isError() || warning.reason() == WarningReason.SCRIPT_NOT_RUN);
         return new ImportResult(

@@ -105,7 +105,7 @@ class ImporterLimitsTest {
         Path file = Files.writeString(directory.resolve("k.conf"), "include " + directory + "/*/*\ninclude f*\n");
 
         assertThat(loadWithinLimit(() -> KeepalivedImporter.importFile(file, "a")))
-                .isEmpty();
+                .hasValueSatisfying(error -> assertThat(error).hasMessageContaining("nothing to import"));
     }
 
     /** Each of 40 files includes all later ones, so the number of reads would grow exponentially without a limit. */

@@ -47,7 +47,6 @@ class ImporterSyntaxTest {
             """;
 
     enum MissingFileOutcome {
-        IGNORED,
         WARNING,
         FAULT
     }
@@ -174,8 +173,8 @@ class ImporterSyntaxTest {
     @CsvSource({
         "include nowhere.conf,   WARNING",
         "includer nowhere.conf,  WARNING",
-        "include nowhere*.conf,  IGNORED",
-        "includem nowhere*.conf, IGNORED",
+        "include nowhere*.conf,  WARNING",
+        "includem nowhere*.conf, WARNING",
         "includem nowhere.conf,  FAULT",
         "includew nowhere*.conf, FAULT",
         "'includeb {no,where}',  FAULT",
@@ -191,7 +190,7 @@ class ImporterSyntaxTest {
         } else {
             assertThat(importFile(text).warnings())
                     .extracting(ConfigWarning::reason)
-                    .isEqualTo(outcome == MissingFileOutcome.WARNING ? List.of(WarningReason.NOT_INCLUDED) : List.of());
+                    .containsExactly(WarningReason.NOT_INCLUDED);
         }
     }
 

@@ -674,7 +674,7 @@ class KeepalivedImporterTest {
         assertThat(catchThrowableOfType(
                         ConfigException.class,
                         () -> KeepalivedImporter.importFile(missing, KeepalivedImporter.defaultConfigId())))
-                .hasMessage("no-such.conf: cannot be read; accepted: a file that exists");
+                .hasMessage("no-such.conf: cannot be read: the file does not exist");
         assertThat(catchThrowableOfType(
                         ConfigException.class,
                         () -> ConfigLoader.loadKeepalived(missing, KeepalivedImporter.defaultConfigId())))
