@@ -4,6 +4,7 @@ import dev.holdfast.agent.api.commands.ControlCommands;
 import dev.holdfast.agent.api.control.ControlClient;
 import dev.holdfast.agent.api.control.ControlServer;
 import dev.holdfast.agent.runtime.ControlException;
+import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.net.IpAddress;
 import java.time.Duration;
 import picocli.CommandLine.Model.CommandSpec;
@@ -33,7 +34,8 @@ record AddressCommand(Output output, boolean allows) implements Subcommand {
                 : CommandHelp.of("remove", "Stop allowing containers to claim a service VIP")
                         .paragraph("Reverses 'holdfast address allow' on all hosts.")
                         .toSpec();
-        return command.addPositional(CommonOptions.argument("ADDRESS", "1", "IP address, without a prefix length"))
+        return command.addPositional(
+                        CommonOptions.argument("ADDRESS", "1", "IP address; a prefix length is accepted and ignored"))
                 .addOption(CommonOptions.runDirOption());
     }
 
@@ -41,7 +43,7 @@ record AddressCommand(Output output, boolean allows) implements Subcommand {
     public ExitCode run(ParseResult parsed) throws ControlException {
         IpAddress address;
         try {
-            address = IpAddress.parse(parsed.matchedPositionalValue(0, ""));
+            address = VipAddress.parse(parsed.matchedPositionalValue(0, "")).address();
         } catch (IllegalArgumentException e) {
             throw new ParameterException(parsed.commandSpec().commandLine(), String.valueOf(e.getMessage()), e);
         }

@@ -11,6 +11,7 @@ import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.config.report.Suggestions;
 import java.io.PrintWriter;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -20,6 +21,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
+import picocli.CommandLine.UnmatchedArgumentException;
 
 /**
  * Parses the {@code holdfast} command line, runs the selected {@link Subcommand}, and turns exceptions into
@@ -44,6 +46,8 @@ public final class Cli {
     private static final String VERSION = "--version";
     private static final Set<String> GLOBAL_OPTIONS = Set.of("-h", "--help", VERSION);
 
+    /** The commands that take a comma-separated list. */
+    private static final Set<String> LIST_COMMANDS = Set.of("init", "set", "whatif");
     /** Commands that users expect but that belong to systemd, each with the command to suggest instead. */
     private static final Map<String, String> SYSTEMD_COMMANDS = Map.of(
             "start", "sudo systemctl start holdfast",
@@ -127,13 +131,13 @@ public final class Cli {
     /** Runs the command. Never throws for a user's mistake. */
     public ExitCode run(String... args) {
         try {
-            List<String> words = expandShortcuts(List.of(args));
+            List<String> words = joinLists(expandShortcuts(List.of(args)));
             CommandLine root = new CommandLine(buildRootSpec());
             requireCommand(root, words);
             return execute(root.parseArgs(words.toArray(String[]::new)));
         } catch (ParameterException e) {
             String name = e.getCommandLine().getCommandSpec().qualifiedName();
-            output.err().println(name + ": " + Output.joinLines(String.valueOf(e.getMessage())));
+            output.err().println(name + ": " + describe(e));
             output.err().println("Try '" + name + " --help'.");
             return ExitCode.USAGE;
         } catch (ConfigException e) {
@@ -148,6 +152,31 @@ public final class Cli {
             output.err().flush();
             output.out().flush();
         }
+    }
+
+    private static String describe(ParameterException e) {
+        if (e instanceof UnmatchedArgumentException extra
+                && !extra.isUnknownOption()
+                && !extra.getUnmatched().isEmpty()) {
+            return "unexpected argument '" + extra.getUnmatched().getFirst() + "'"
+                    + (LIST_COMMANDS.contains(e.getCommandLine().getCommandName())
+                            ? "; to list several values, separate them with commas"
+                            : "");
+        }
+        return Output.joinLines(String.valueOf(e.getMessage()));
+    }
+
+    /** Rejoins a list that the shell has split at the spaces around its commas. */
+    private static List<String> joinLists(List<String> words) {
+        if (!LIST_COMMANDS.contains(words.getFirst())) {
+            return words;
+        }
+        List<String> joined = new ArrayList<>(words.subList(0, 1));
+        for (String word : words.subList(1, words.size())) {
+            boolean continuesList = word.startsWith(",") || (joined.getLast().endsWith(",") && !word.startsWith("-"));
+            joined.add(continuesList ? joined.removeLast() + word : word);
+        }
+        return joined;
     }
 
     /** Expands a missing command to {@code status}, and {@code help X} to {@code X --help}. */

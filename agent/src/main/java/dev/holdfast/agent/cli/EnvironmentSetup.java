@@ -12,6 +12,7 @@ import dev.holdfast.agent.cluster.survey.InitRefusedException.InitRefusal;
 import dev.holdfast.agent.runtime.DefaultPaths;
 import dev.holdfast.agent.runtime.text.HostCommands;
 import dev.holdfast.config.HoldfastConfig;
+import dev.holdfast.config.loader.ConfigFileReader;
 import dev.holdfast.config.loader.EffectiveSettings;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.keepalived.ConfigLoader;
@@ -59,7 +60,7 @@ record EnvironmentSetup(Output output, Path file, Map<String, String> environmen
         try {
             EnvironmentSettings settings = EnvironmentSettings.read(environment);
             String header = HEADER + settings.checksum() + "\n";
-            if (!Files.exists(file) || !Files.readString(file).startsWith(header)) {
+            if (!Files.exists(file) || !ConfigFileReader.read(file).startsWith(header)) {
                 write(settings, header);
             }
             return true;
@@ -186,7 +187,7 @@ record EnvironmentSetup(Output output, Path file, Map<String, String> environmen
             }
             join(vip.address(), nic, priority, secret);
             // Joining has written the cluster's settings to the file.
-            return Files.readString(file);
+            return ConfigFileReader.read(file);
         }
 
         requireUnused(id, location);
@@ -210,8 +211,9 @@ record EnvironmentSetup(Output output, Path file, Map<String, String> environmen
     }
 
     /** Returns the previous file's text, with overrides for the interface, the priority and the router ID. */
-    private String reusePreviousText(InstanceSpec router, InterfaceInfo nic, int priority, int id) throws IOException {
-        return Files.readString(file).replaceFirst("^" + HEADER + ".*\n", "")
+    private String reusePreviousText(InstanceSpec router, InterfaceInfo nic, int priority, int id)
+            throws ConfigException {
+        return ConfigFileReader.read(file).replaceFirst("^" + HEADER + ".*\n", "")
                 + "holdfast.vrrp.instances.\"%s\" { interface = \"%s\", priority = %d, virtual-router-id = %d }\n"
                         .formatted(router.name(), nic.name(), priority, id);
     }
@@ -280,13 +282,13 @@ record EnvironmentSetup(Output output, Path file, Map<String, String> environmen
      */
     void warnAboutUnusedVariables() {
         try {
-            String text = Files.isRegularFile(file) ? Files.readString(file) : "";
+            String text = Files.isRegularFile(file) ? ConfigFileReader.read(file) : "";
             EnvironmentSettings.names().stream()
                     .filter(name -> !environment.getOrDefault(name, "").isEmpty() && !text.contains(name))
                     .forEach(name ->
                             output.err().println("warning: " + name + " is ignored, because " + file + " exists"));
             output.err().flush();
-        } catch (IOException e) {
+        } catch (ConfigException e) {
             // The file is unreadable. Loading it later reports the error.
         }
     }

@@ -52,7 +52,7 @@ record HealKeepCommand(Output output) implements Subcommand {
         return output.terminal().isInteractive()
                 && output.terminal()
                         .ask("\nDiscard the other side's changes? Type 'yes' to continue: ")
-                        .filter(answer -> answer.strip().equals("yes"))
+                        .filter(answer -> answer.strip().equalsIgnoreCase("yes"))
                         .isPresent();
     }
 

@@ -89,7 +89,7 @@ record HealNowCommand(Output output) implements Subcommand {
         return output.terminal().isInteractive()
                 && output.terminal()
                         .ask("\nForce a new cluster from this host now? Type 'yes' to continue: ")
-                        .filter(answer -> answer.strip().equals("yes"))
+                        .filter(answer -> answer.strip().equalsIgnoreCase("yes"))
                         .isPresent();
     }
 

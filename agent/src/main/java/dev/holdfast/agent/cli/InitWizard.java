@@ -9,6 +9,7 @@ import dev.holdfast.agent.cluster.survey.InitRefusedException.InitRefusal;
 import dev.holdfast.agent.cluster.survey.VipScan;
 import dev.holdfast.config.loader.ConfigHostChecks.Host;
 import dev.holdfast.config.loader.EffectiveSettings;
+import dev.holdfast.config.loader.ValueType;
 import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.host.DefaultGateway;
 import dev.holdfast.vrrp.engine.advertisement.ObservedAdvertisement;
@@ -22,7 +23,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import picocli.CommandLine.ParseResult;
 
@@ -35,8 +35,7 @@ import picocli.CommandLine.ParseResult;
  * @param host the host that is being configured
  */
 record InitWizard(Output output, ParseResult parsed, HostSurvey host) {
-    private static final int MAX_ROUTER_ID = 255;
-    private static final Pattern LIST_SEPARATOR = Pattern.compile("\\s*[, ]\\s*");
+
     /** The value of {@code --peers} that selects the addresses of the Swarm's nodes. */
     private static final String PEERS_FROM_SWARM = "swarm";
 
@@ -174,7 +173,7 @@ record InitWizard(Output output, ParseResult parsed, HostSurvey host) {
                 "--nodes",
                 "Names of all hosts, highest priority first (for example, cube01,cube02,cube03)",
                 Optional.of(String.join(",", nodes)),
-                text -> InitDefaults.assignPriorities(splitList(text)));
+                text -> InitDefaults.assignPriorities(ValueType.split(text.replaceAll("\\s*=\\s*", "="))));
     }
 
     /**
@@ -222,8 +221,8 @@ record InitWizard(Output output, ParseResult parsed, HostSurvey host) {
      * @param required whether to throw, rather than return an empty list, if the Swarm's addresses are unusable
      */
     private List<IpAddress> resolvePeers(String value, boolean required, IpFamily family, InterfaceInfo nic) {
-        if (!value.equals(PEERS_FROM_SWARM)) {
-            return splitList(value).stream().map(IpAddress::parse).toList();
+        if (!ValueType.keyword(value).equals(PEERS_FROM_SWARM)) {
+            return ValueType.split(value).stream().map(IpAddress::parse).toList();
         }
         List<IpAddress> nodeAddresses = host.nodeAddresses().stream()
                 .filter(address -> address.family() == family)
@@ -274,11 +273,7 @@ record InitWizard(Output output, ParseResult parsed, HostSurvey host) {
     }
 
     static int parseRouterId(String text) {
-        if (!text.matches("\\d{1,3}") || Integer.parseInt(text) < 1 || Integer.parseInt(text) > MAX_ROUTER_ID) {
-            throw new IllegalArgumentException(
-                    "\"" + text + "\" is not a valid virtual router ID; use a number from 1 to 255");
-        }
-        return Integer.parseInt(text);
+        return ValueType.ROUTER_ID.parse("virtual router ID", text);
     }
 
     /**
@@ -313,12 +308,5 @@ record InitWizard(Output output, ParseResult parsed, HostSurvey host) {
     /** Returns whether the user may be prompted. */
     boolean isInteractive() {
         return output.terminal().isInteractive() && !parsed.hasMatchedOption("--yes");
-    }
-
-    private static List<String> splitList(String text) {
-        return LIST_SEPARATOR
-                .splitAsStream(text)
-                .filter(part -> !part.isEmpty())
-                .toList();
     }
 }

@@ -2,6 +2,7 @@ package dev.holdfast.agent.cli;
 
 import dev.holdfast.agent.api.control.RunDir;
 import dev.holdfast.agent.cli.init.ConfigDraft;
+import dev.holdfast.agent.cli.init.InitDefaults;
 import dev.holdfast.agent.cli.init.JoinClient;
 import dev.holdfast.agent.cli.init.JoinPlan;
 import dev.holdfast.agent.cluster.peers.ClusterAdvertisements;
@@ -14,6 +15,7 @@ import dev.holdfast.agent.runtime.log.LogSetup;
 import dev.holdfast.agent.runtime.text.HostCommands;
 import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.config.HoldfastConfig.PeersConfig;
+import dev.holdfast.config.loader.ConfigFileReader;
 import dev.holdfast.config.loader.LoadedConfig;
 import dev.holdfast.config.loader.SharedSettings;
 import dev.holdfast.config.report.ConfigException;
@@ -30,7 +32,6 @@ import dev.holdfast.vrrp.engine.status.EngineException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetSocketAddress;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -39,7 +40,6 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
 
@@ -83,13 +83,11 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
                         "--interface",
                         "NAME",
                         "Network interface for the VIP (default: the interface in the VIP's subnet)"))
-                .addOption(OptionSpec.builder("--priority")
-                        .paramLabel("N")
-                        .type(Integer.class)
-                        .description(
-                                "VRRP priority, from 1 to 254 (default: this host's previous priority, or else lower than"
-                                        + " all others)")
-                        .build())
+                .addOption(
+                        CommonOptions.option(
+                                "--priority",
+                                "N",
+                                "VRRP priority, from 1 to 254 (default: this host's previous priority, or else lower than all others)"))
                 .addOption(CommonOptions.pathOption(
                         "--output",
                         "FILE",
@@ -113,7 +111,8 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
             return ExitCode.USAGE;
         }
         try {
-            InetSocketAddress address = parseAddress(parsed.matchedPositionalValue(0, ""));
+            InetSocketAddress address =
+                    parseAddress(parsed.matchedPositionalValue(0, "").strip().replaceFirst("/\\d{1,3}$", ""));
             boolean keepSettings = !force && ConfigDraft.hasSettings(file);
             if (file.toString().equals("-")) {
                 throw new IllegalArgumentException(
@@ -176,7 +175,7 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
         String requestedName = parsed.matchedOptionValue("--node", baseConfig.node());
         String name = plan.chooseName(requestedName, parsed.hasMatchedOption("--node"));
         String text = keepSettings
-                ? Files.readString(file)
+                ? ConfigFileReader.read(file)
                 : copySettings(parsed, plan, shared, client.awaitMemberName(), name);
         try (ConfigDraft draft = new ConfigDraft(file, text)) {
             addMembershipSettings(draft, baseConfig, name, secret, plan);
@@ -239,8 +238,11 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
             throws ConfigException {
         SharedSettings accepted = confirmCommands(parsed, shared, member);
         accepted.describeHealingAndChecks().forEach(line -> output.out().println("Copying " + line));
-        SharedSettings adapted =
-                plan.adaptSettings(accepted, name, option(parsed, "--interface"), option(parsed, "--priority"));
+        SharedSettings adapted = plan.adaptSettings(
+                accepted,
+                name,
+                option(parsed, "--interface"),
+                option(parsed, "--priority").map(InitDefaults::parsePriority));
         return "# Holdfast configuration, copied from " + member
                 + HostCommands.adapt(" and adapted to this host. After editing it, run: sudo holdfast reload\n")
                 + adapted.toHocon();
@@ -293,8 +295,9 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
         return shared.withoutPrivilegedSettings();
     }
 
-    private static <T> Optional<T> option(ParseResult parsed, String name) {
-        return Optional.ofNullable(parsed.matchedOptionValue(name, null));
+    private static Optional<String> option(ParseResult parsed, String name) {
+        return Optional.ofNullable(parsed.<String>matchedOptionValue(name, null))
+                .map(String::strip);
     }
 
     /** Parses {@code HOST}, {@code HOST:PORT} or {@code [IPV6]:PORT}. */
@@ -321,7 +324,7 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
                             + " FILE, or --token-file - to read it from stdin"));
         } else {
             try (InputStream in = tokenFile.toString().equals("-") ? System.in : Files.newInputStream(tokenFile)) {
-                text = new String(in.readNBytes(MAX_TOKEN_BYTES), StandardCharsets.UTF_8);
+                text = ConfigFileReader.decode(in.readNBytes(MAX_TOKEN_BYTES));
             } catch (IOException e) {
                 // The message omits the file name, in case the user passed the token itself by mistake.
                 throw new InitRefusedException(InitRefusal.WRONG_TOKEN, "cannot read the file given with --token-file");
@@ -332,7 +335,10 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
         } catch (IllegalArgumentException e) {
             throw new InitRefusedException(
                     InitRefusal.WRONG_TOKEN,
-                    "invalid cluster token; to print the token, run 'sudo holdfast token' on a member");
+                    (tokenFile == null
+                                    ? "invalid cluster token: "
+                                    : "the file does not contain a valid cluster token: ")
+                            + e.getMessage() + ". To print the token, run 'sudo holdfast token' on a member");
         }
     }
 }

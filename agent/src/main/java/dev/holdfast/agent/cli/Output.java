@@ -5,7 +5,6 @@ import dev.holdfast.agent.runtime.text.HostCommands;
 import dev.holdfast.agent.runtime.text.JsonCodec;
 import dev.holdfast.agent.runtime.text.Printable;
 import dev.holdfast.config.report.ConfigException;
-import dev.holdfast.config.report.ConfigFault;
 import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.swarm.core.finding.Finding;
 import java.io.PrintWriter;
@@ -55,9 +54,7 @@ record Output(PrintWriter out, PrintWriter err, Terminal terminal) {
     /** Prints one line for each warning and error of an invalid configuration. */
     ExitCode reportInvalidConfig(ConfigException e) {
         printWarnings(e.warnings());
-        for (ConfigFault fault : e.faults()) {
-            err.println("error: " + fault.message());
-        }
+        e.messages().forEach(message -> err.println("error: " + message));
         return ExitCode.CONFIGURATION;
     }
 

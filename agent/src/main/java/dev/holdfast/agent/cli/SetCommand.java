@@ -1,15 +1,18 @@
 package dev.holdfast.agent.cli;
 
+import dev.holdfast.agent.api.commands.ControlCommands;
 import dev.holdfast.agent.api.control.ControlClient;
 import dev.holdfast.agent.api.control.ControlServer;
 import dev.holdfast.agent.cluster.ClusterSettings;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
 import dev.holdfast.agent.monitoring.status.HostReport;
 import dev.holdfast.agent.runtime.ControlException;
+import dev.holdfast.config.loader.ConfigFileReader;
 import dev.holdfast.config.loader.EffectiveSettings;
+import dev.holdfast.config.loader.ValueType;
 import dev.holdfast.swarm.core.peer.SettingKey;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.Optional;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
@@ -21,6 +24,8 @@ import picocli.CommandLine.ParseResult;
  * in their own file.
  */
 record SetCommand(Output output) implements Subcommand {
+    private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(10);
+
     @Override
     public CommandSpec spec() {
         return CommandHelp.of("set", "Change a cluster-wide setting")
@@ -34,7 +39,7 @@ record SetCommand(Output output) implements Subcommand {
                         + " it starts no change in Docker.")
                 .paragraph("'witnesses' lists the targets that a host must reach before it forces a new cluster"
                         + " automatically. Separate them with commas. Each is 'gateway' (the default), an IP"
-                        + " address, or 'tcp:HOST:PORT'.")
+                        + " address, or 'tcp:HOST:PORT'. The command warns about any that this host cannot reach.")
                 .paragraph("'alerts' is the URL that receives notifications, or 'off'.")
                 .example("Never force a new cluster automatically", "sudo holdfast set policy manual")
                 .example(
@@ -55,7 +60,8 @@ record SetCommand(Output output) implements Subcommand {
     public ExitCode run(ParseResult parsed) throws ControlException {
         SettingKey key = parseKey(parsed);
         ControlClient agent = new ControlClient(CommonOptions.runDir(parsed));
-        agent.send("set", new ClusterSettings.Request(key, readValue(parsed)), ControlServer.Empty.class);
+        String value = readValue(parsed);
+        agent.send("set", new ClusterSettings.Request(key, value), ControlServer.Empty.class);
         output.out().println("Updated the " + key.label() + " setting for the cluster.");
         for (ClusterReport.Agent host :
                 agent.send("status-all", ClusterReport.class).agents()) {
@@ -69,12 +75,28 @@ record SetCommand(Output output) implements Subcommand {
                                         + key.path() + " from that file, then run 'sudo holdfast reload' there");
             }
         }
+        if (key == SettingKey.WITNESSES) {
+            warnAboutSilentWitnesses(new ControlClient(CommonOptions.runDir(parsed), PROBE_TIMEOUT), value);
+        }
         return ExitCode.DONE;
+    }
+
+    private void warnAboutSilentWitnesses(ControlClient agent, String witnesses) throws ControlException {
+        for (String witness : ValueType.split(witnesses)) {
+            agent.send(
+                            "probe-witness",
+                            new ControlCommands.WitnessRequest(witness),
+                            ControlCommands.WitnessResponse.class)
+                    .problem()
+                    .ifPresent(problem -> output.err()
+                            .println("warning: the witness " + witness
+                                    + " blocks automatic quorum recovery from this host: " + problem));
+        }
     }
 
     /** Parses the first argument, which is either a setting's short name or the end of its configuration path. */
     static SettingKey parseKey(ParseResult parsed) {
-        String name = parsed.matchedPositionalValue(0, "");
+        String name = ValueType.keyword(parsed.matchedPositionalValue(0, ""));
         return SettingKey.KNOWN.stream()
                 .filter(key -> key.label().equals(name) || (".holdfast." + key.path()).endsWith("." + name))
                 .findFirst()
@@ -93,7 +115,7 @@ record SetCommand(Output output) implements Subcommand {
         try {
             // Read beyond the limit, so that an overlong value is rejected and not silently cut off.
             byte[] input = System.in.readNBytes(2 * EffectiveSettings.MAX_LENGTH);
-            return new String(input, StandardCharsets.UTF_8).strip();
+            return ConfigFileReader.decode(input).strip();
         } catch (IOException e) {
             throw new ControlException("cannot read from stdin: " + e.getMessage());
         }

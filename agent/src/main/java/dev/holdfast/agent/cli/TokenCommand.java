@@ -4,11 +4,11 @@ import dev.holdfast.agent.api.control.RunDir;
 import dev.holdfast.agent.cli.init.ConfigDraft;
 import dev.holdfast.agent.runtime.ControlException;
 import dev.holdfast.agent.runtime.DefaultPaths;
+import dev.holdfast.config.loader.ConfigFileReader;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.keepalived.ConfigLoader;
 import dev.holdfast.peer.ClusterSecret;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
@@ -67,7 +67,7 @@ record TokenCommand(Output output) implements Subcommand {
 
     /** Writes the secret file and refers to it in the configuration, unless the result would be invalid. */
     private static void saveSecret(Path file, ClusterSecret secret) throws IOException, ConfigException {
-        try (ConfigDraft draft = new ConfigDraft(file, Files.readString(file))) {
+        try (ConfigDraft draft = new ConfigDraft(file, ConfigFileReader.read(file))) {
             draft.setSecret(secret);
             draft.check();
             draft.commit();

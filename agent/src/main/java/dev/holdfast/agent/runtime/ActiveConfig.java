@@ -8,7 +8,6 @@ import dev.holdfast.config.loader.ConfigHostChecks;
 import dev.holdfast.config.loader.ConfigHostChecks.Host;
 import dev.holdfast.config.loader.LoadedConfig;
 import dev.holdfast.config.report.ConfigException;
-import dev.holdfast.config.report.ConfigFault;
 import dev.holdfast.config.report.ConfigWarning;
 import java.nio.file.Path;
 import java.util.List;
@@ -79,11 +78,11 @@ public final class ActiveConfig implements Supplier<HoldfastConfig> {
     public ReloadResult rejectInvalid(ConfigException e) {
         reloadsRefused.incrementAndGet();
         logWarnings(e.warnings());
-        List<String> faults = e.faults().stream().map(ConfigFault::message).toList();
+        List<String> faults = e.messages();
         faults.forEach(fault -> LOG.error(LogRateLimiter.ALWAYS, "{}", fault));
         LOG.error(
                 "Reload failed: the new configuration is invalid (errors: {}); keeping the previous configuration",
-                faults.size());
+                e.faults().size());
         return new ReloadResult(faults, e.warnings());
     }
 

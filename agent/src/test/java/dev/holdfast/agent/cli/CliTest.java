@@ -9,6 +9,7 @@ import dev.holdfast.config.report.ConfigException;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -76,6 +77,9 @@ class CliTest {
                     completion                      | missing subcommand
                     init                            | --vip ADDRESS[/PREFIX] is required
                     init --vip 10.0.0               | is not an IPv4 or IPv6 address
+                    set witnesses 10.0.0.1 10.0.0.2 | separate them with commas
+                    whatif --lose a b               | separate them with commas
+                    address allow 10.0.0.80/33      | prefix length 33
                     version --json                  | --json
                     """)
     void explainsUsageErrorInTwoLines(String line, String expectedMessage) {
@@ -149,7 +153,7 @@ class CliTest {
     void suggestsHoldfastKeyForKeepalivedKeyword(String line, String holdfastKey) throws IOException {
         Path file = write("holdfast.conf", VALID_CONFIG.replace("interface = eth0", "interface = eth0\n" + line));
         assertThat(run("check", file.toString())).isEqualTo(ExitCode.CONFIGURATION);
-        assertThat(err.toString()).contains("the Holdfast equivalent is " + holdfastKey + " (");
+        assertThat(err.toString()).contains("the Holdfast equivalent is " + holdfastKey + "\n");
     }
 
     @Test
@@ -318,5 +322,36 @@ class CliTest {
     @ValueSource(strings = {"alerts.command", "swarm.heal.restart-docker", "hold"})
     void setRejectsKeysThatAreNotClusterWide(String key) {
         assertThat(run("set", key, "/bin/true")).isEqualTo(ExitCode.USAGE);
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {"set Witnesses 10.0.0.1 , 10.0.0.2, gateway", "whatif --lose a, b", "address allow 10.0.0.80/24"
+            })
+    void acceptsOrdinarySpellings(String line) {
+        assertThat(run((line + " --run-dir " + directory).split(" "))).isEqualTo(ExitCode.FAILED);
+        assertThat(err.toString()).contains("no agent is running");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"hello world", "", "global_defs {\n}", VALID_CONFIG})
+    void rejectsImportWithoutInstance(String text) throws IOException {
+        Path file = Files.writeString(directory.resolve("keepalived.conf"), text);
+
+        assertThat(run("import", file.toString())).isEqualTo(ExitCode.CONFIGURATION);
+        assertThat(err.toString()).contains("vrrp_instance was not found");
+        assertThat(out.toString()).isEmpty();
+    }
+
+    @Test
+    void loadsKeepalivedConfWithLatin1CommentButNotPassword() throws IOException {
+        Path file = directory.resolve("keepalived.conf");
+        Files.writeString(file, "! caf\u00e9\n" + KEEPALIVED_CONFIG, StandardCharsets.ISO_8859_1);
+        assertThat(run("check", file.toString())).isEqualTo(ExitCode.DONE);
+
+        String password = "authentication {\nauth_type PASS\nauth_pass caf\u00e9\n}";
+        Files.writeString(file, KEEPALIVED_CONFIG.replace("advert_int 1", password), StandardCharsets.ISO_8859_1);
+        assertThat(run("check", file.toString())).isEqualTo(ExitCode.CONFIGURATION);
+        assertThat(err.toString()).contains("valid UTF-8");
     }
 }

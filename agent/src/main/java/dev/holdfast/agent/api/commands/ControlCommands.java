@@ -20,12 +20,14 @@ import dev.holdfast.agent.monitoring.whatif.WhatIf;
 import dev.holdfast.agent.runtime.ControlException;
 import dev.holdfast.agent.runtime.ReloadResult;
 import dev.holdfast.config.HoldfastConfig;
+import dev.holdfast.config.loader.ValueType;
 import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.swarm.api.Peers;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.Placements;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.Workload;
+import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.loop.Reconciler;
@@ -54,6 +56,12 @@ public final class ControlCommands {
 
     /** The arguments of {@code forget}. */
     public record ForgetRequest(String host) {}
+
+    /** The argument of {@code probe-witness}. */
+    public record WitnessRequest(String witness) {}
+
+    /** The result of {@code probe-witness}: why the witness would block a recovery from this host, if it would. */
+    public record WitnessResponse(Optional<String> problem) {}
 
     /** The result of {@code reload}. Unless {@code faults} is empty, the agent has kept its old configuration. */
     public record ReloadResponse(List<String> faults, List<String> warnings) {
@@ -122,6 +130,7 @@ public final class ControlCommands {
             return new ControlServer.Empty();
         }));
         commands.put("get", _ -> settings.values());
+        commands.put("probe-witness", Handler.of(WitnessRequest.class, request -> probeWitness(request, swarm)));
         commands.put("maintenance", Handler.of(Maintenance.Request.class, maintenance::set));
         commands.put("alerts-test", _ -> alerts.sendTestMessage(config.get().node()));
         commands.put("reload", _ -> ReloadResponse.of(reload.get()));
@@ -159,6 +168,14 @@ public final class ControlCommands {
         return commands;
     }
 
+    private static WitnessResponse probeWitness(WitnessRequest request, SwarmSupervisor swarm) {
+        return new WitnessResponse(Witness.parse(request.witness())
+                .flatMap(witness ->
+                        swarm.reconciler().map(reconciler -> reconciler.query(new Query.ProbeWitness(witness))))
+                .filter(probe -> probe.outcome() != Witness.Outcome.ANSWERED)
+                .map(Witness.ProbeResult::detail));
+    }
+
     private static <T> T requireStatus(Optional<T> status) throws ControlException {
         return status.orElseThrow(() -> new ControlException("the agent's event loop is not responding"));
     }
@@ -175,13 +192,16 @@ public final class ControlCommands {
             throw new ControlException("a prediction requires the other agents, but this host has"
                     + " no cluster token. For details, run: holdfast status");
         }
+        if (ValueType.split(lost).isEmpty()) {
+            throw new ControlException("--lose must name at least one host, network or witness");
+        }
         Optional<Placements> placements = swarm.reconciler().flatMap(ControlCommands::fetchPlacements);
         ClusterReport cluster = requireStatus(monitor.refresh());
         // A cluster report lists this host first.
         String localAgent = cluster.agents().getFirst().name();
         try {
             return WhatIf.forecast(
-                    List.of(lost.split(",", -1)),
+                    ValueType.split(lost),
                     cluster,
                     placements,
                     (agent, request) -> agent.equals(localAgent)

@@ -1,6 +1,7 @@
 package dev.holdfast.agent.cli.init;
 
 import dev.holdfast.agent.runtime.text.JsonCodec;
+import dev.holdfast.config.loader.ConfigFileReader;
 import dev.holdfast.config.loader.HoconLoader;
 import dev.holdfast.config.loader.LoadedConfig;
 import dev.holdfast.config.report.ConfigException;
@@ -8,13 +9,13 @@ import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.peer.ClusterSecret;
 import dev.holdfast.swarm.host.AtomicFile;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,8 +45,11 @@ public final class ConfigDraft implements AutoCloseable {
         if (!Files.exists(file)) {
             return false;
         }
-        try (Stream<String> lines = Files.lines(file, StandardCharsets.ISO_8859_1)) {
-            return lines.map(String::strip).anyMatch(line -> !line.isEmpty() && !line.startsWith("#"));
+        try (InputStream in = Files.newInputStream(file)) {
+            return ConfigFileReader.decode(in.readNBytes(ConfigFileReader.MAX_BYTES))
+                    .lines()
+                    .map(String::strip)
+                    .anyMatch(line -> !line.isEmpty() && !line.startsWith("#"));
         }
     }
 

@@ -1,12 +1,12 @@
 package dev.holdfast.agent.cli.init;
 
 import dev.holdfast.agent.runtime.DefaultPaths;
+import dev.holdfast.config.loader.ConfigFileReader;
 import dev.holdfast.config.report.Suggestions;
 import dev.holdfast.peer.ClusterSecret;
 import dev.holdfast.swarm.host.StateDirectory;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
@@ -18,6 +18,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Function;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -37,6 +39,8 @@ public record EnvironmentSettings(Map<Variable, String> values) {
             Set.of("HOLDFAST_CONTAINER", "HOLDFAST_JAVA_OPTS", "HOLDFAST_LOG", "HOLDFAST_OPEN_FILES");
 
     private static final int MAX_FILE_BYTES = 4096;
+    private static final Pattern QUOTED = Pattern.compile("([\"'])(.*)\\1");
+    private static final Pattern COMMENT = Pattern.compile("\\h#");
 
     // A token counts as weak if it has too few distinct substrings of four characters. A token of the minimum length
     // (32) has 29 such substrings. They are nearly all different if it is random, but not if it repeats a word.
@@ -117,10 +121,8 @@ public record EnvironmentSettings(Map<Variable, String> values) {
     }
 
     private static String readValue(Variable variable, Map<String, String> environment) {
-        // Docker Compose strips the quotes around a value in an env file, but "docker run --env-file" keeps them as
-        // part of the value. Strip them here, so that the same file works with both.
-        String value = environment.getOrDefault(variable.toString(), "").strip().replaceFirst("^([\"'])(.*)\\1$", "$2");
-        String file = environment.getOrDefault(variable + FILE_SUFFIX, "");
+        String value = readVariable(variable.toString(), environment);
+        String file = readVariable(variable + FILE_SUFFIX, environment);
         if (file.isEmpty()) {
             return value;
         }
@@ -128,11 +130,33 @@ public record EnvironmentSettings(Map<Variable, String> values) {
             throw new IllegalArgumentException("set only one of " + variable + " and " + variable + FILE_SUFFIX);
         }
         try (InputStream in = Files.newInputStream(Path.of(file))) {
-            return new String(in.readNBytes(MAX_FILE_BYTES), StandardCharsets.UTF_8).strip();
+            return ConfigFileReader.decode(in.readNBytes(MAX_FILE_BYTES)).strip();
         } catch (IOException | InvalidPathException e) {
             throw new IllegalArgumentException("cannot read the file named by " + variable + FILE_SUFFIX
                     + "; mount it into the container with -v");
         }
+    }
+
+    /**
+     * Returns the value of a variable. Docker Compose removes quotes and comments from an env file, but {@code docker
+     * run --env-file} keeps them in the value, so the same file would otherwise give two hosts different values.
+     */
+    private static String readVariable(String name, Map<String, String> environment) {
+        String value = environment.getOrDefault(name, "").strip();
+        if (value.indexOf('\r') >= 0) {
+            throw new IllegalArgumentException(
+                    name + " contains a carriage return (CR), because the lines of the env file end"
+                            + " with CR alone; save the file with LF or CRLF line endings");
+        }
+        Matcher quoted = QUOTED.matcher(value);
+        if (quoted.matches()) {
+            return quoted.group(2);
+        }
+        if (COMMENT.matcher(value).find()) {
+            throw new IllegalArgumentException(name + " ends with a comment, which Docker passes as part of the value;"
+                    + " move the comment to its own line");
+        }
+        return value;
     }
 
     private static boolean isWeak(String token) {

@@ -1,6 +1,7 @@
 package dev.holdfast.agent.cli.init;
 
 import dev.holdfast.agent.cluster.survey.HostSurvey;
+import dev.holdfast.config.loader.ValueType;
 import dev.holdfast.vrrp.engine.advertisement.ObservedAdvertisement;
 import dev.holdfast.vrrp.engine.host.InterfaceInfo;
 import dev.holdfast.vrrp.engine.spec.RouterId;
@@ -60,7 +61,7 @@ public final class InitDefaults {
      * Parses a VIP. A missing prefix length is taken from the host's own address in the same subnet.
      *
      * @param text {@code ADDRESS} or {@code ADDRESS/PREFIX}
-     * @throws IllegalArgumentException if the text is invalid, is a multicast address, or needs a prefix; the message
+     * @throws IllegalArgumentException if the text is invalid, is not a host address, or needs a prefix; the message
      *     is for the user
      */
     public static VipAddress parseVip(String text, HostSurvey host) {
@@ -72,6 +73,12 @@ public final class InitDefaults {
         if (address.isMulticast()) {
             throw new IllegalArgumentException(address + " is a multicast address, which cannot be used as a VIP");
         }
+        parsed.whyReserved(usableInterfaces(host).stream()
+                        .flatMap(nic -> nic.addresses().stream())
+                        .toList())
+                .ifPresent(why -> {
+                    throw new IllegalArgumentException(why);
+                });
         if (text.indexOf('/') >= 0) {
             return parsed;
         }
@@ -171,6 +178,7 @@ public final class InitDefaults {
             if (name.isEmpty()) {
                 throw new IllegalArgumentException("\"" + node + "\" is not NAME or NAME=PRIORITY");
             }
+            var _ = ValueType.NODE.parse("host name", name);
             if (priorities.containsKey(name)) {
                 throw new IllegalArgumentException(name + " is listed twice, but each host needs a unique name. To"
                         + " rename a host, run: sudo hostnamectl set-hostname NAME");
@@ -190,10 +198,6 @@ public final class InitDefaults {
 
     /** Parses a priority from 1 to 254, or throws an {@link IllegalArgumentException} with a message for the user. */
     public static int parsePriority(String text) {
-        int priority = text.matches("\\d{1,3}") ? Integer.parseInt(text) : 0;
-        if (priority < 1 || priority > MAX_PRIORITY) {
-            throw new IllegalArgumentException("\"" + text + "\" is not a valid priority; use a number from 1 to 254");
-        }
-        return priority;
+        return ValueType.integer(1, MAX_PRIORITY).parse("priority", text);
     }
 }

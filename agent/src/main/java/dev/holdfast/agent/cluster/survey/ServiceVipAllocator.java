@@ -11,9 +11,7 @@ import dev.holdfast.vrrp.engine.advertisement.ObservedAdvertisement;
 import dev.holdfast.vrrp.engine.host.InterfaceInfo;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.RouterId;
-import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.net.IpAddress;
-import java.math.BigInteger;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -78,7 +76,8 @@ public final class ServiceVipAllocator {
         return ServiceRouters.findTemplate(configured, address).stream()
                 .flatMap(template ->
                         survey.interfaces().stream().filter(nic -> nic.name().equals(template.interfaceName())))
-                .filter(nic -> nic.addresses().stream().anyMatch(local -> isHostAddressIn(local, address)))
+                .filter(nic -> nic.addresses().stream()
+                        .anyMatch(local -> local.networkContains(address) && !local.reserves(address)))
                 .findFirst()
                 .orElseThrow(() -> new ControlException("other-network: " + address
                         + " is not a host address in the subnet of any configured VIP. To use another subnet,"
@@ -86,19 +85,6 @@ public final class ServiceVipAllocator {
                         + " holdfast.vrrp.instances.VI_2 { interface = INTERFACE, virtual-router-id = FREE_ID,"
                         + " priority = AS_IN_VI_1, addresses = [\"" + address
                         + "\"], track.swarm = auto, preempt = false }"));
-    }
-
-    /** Returns whether the address is in the subnet, and is neither its network nor its broadcast address. */
-    private static boolean isHostAddressIn(VipAddress network, IpAddress address) {
-        int hostBits = address.family().addressBytes() * Byte.SIZE - network.prefixLength();
-        if (!network.networkContains(address)) {
-            return false;
-        }
-        int setHostBits = new BigInteger(1, address.toBytes())
-                .mod(BigInteger.TWO.pow(hostBits))
-                .bitCount();
-        // The host bits are all 0 in the network address, and all 1 in the broadcast address.
-        return setHostBits > 0 && setHostBits < hostBits;
     }
 
     /**

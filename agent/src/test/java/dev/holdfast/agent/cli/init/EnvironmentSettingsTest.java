@@ -86,4 +86,24 @@ class EnvironmentSettingsTest {
                 .doesNotHaveDuplicates()
                 .allMatch(priority -> priority >= 1 && priority <= 254);
     }
+
+    @ParameterizedTest
+    @CsvSource({"HOLDFAST_TOKEN", "HOLDFAST_POLICY", "HOLDFAST_ALERTS_FILE"})
+    void namesCommentOrCarriageReturnInValue(String name) {
+        assertThatThrownBy(() -> read(name, TOKEN + " # secret"))
+                .hasMessageStartingWith(name + " ends with a comment")
+                .hasMessageNotContaining(TOKEN);
+        assertThatThrownBy(() -> read(name, TOKEN + "\rHOLDFAST_PRIORITY=1"))
+                .hasMessageStartingWith(name + " contains a carriage return")
+                .hasMessageNotContaining(TOKEN);
+    }
+
+    @Test
+    void ignoresByteOrderMarkAndCrlf(@TempDir Path directory) throws IOException {
+        Path file = Files.writeString(directory.resolve("token"), "\uFEFF" + TOKEN + "\r\n");
+
+        assertThat(read("HOLDFAST_TOKEN", "\r", "HOLDFAST_TOKEN_FILE", file + "\r")
+                        .values())
+                .containsEntry(Variable.TOKEN, TOKEN);
+    }
 }

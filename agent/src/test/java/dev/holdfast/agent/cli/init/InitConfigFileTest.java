@@ -76,6 +76,7 @@ class InitConfigFileTest {
     @CsvSource({
         "10.0.3.70, 10.0.3.70/22",
         "10.0.3.70/24, 10.0.3.70/24",
+        "10.0.0.255, 10.0.0.255/22",
         "fd00::70, fd00::70/64",
         "203.0.113.7/32, 203.0.113.7/32"
     })
@@ -89,6 +90,11 @@ class InitConfigFileTest {
             2001:db8::7   | (fd00::60/64 on eth0)
             ''            | --vip ADDRESS
             224.0.0.18/24 | multicast
+            10.0.3.255    | broadcast address of 10.0.0.0/22
+            10.0.3.255/32 | broadcast address of 10.0.0.0/22
+            10.0.0.0      | network address of 10.0.0.0/22
+            fd00::        | network address of fd00::/64
+            10.0.0.070    | leading zero
             10.0.0        | is not an IPv4 or IPv6 address
             10.0.0.7/99   | prefix length 99
             """)
