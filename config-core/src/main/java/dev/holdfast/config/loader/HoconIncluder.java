@@ -30,6 +30,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.regex.PatternSyntaxException;
@@ -41,11 +42,17 @@ import java.util.stream.StreamSupport;
  * a file name may be a glob pattern, and an include that matches no file is an error. The depth and the number
  * of includes are limited, so that a cycle is reported as an error.
  *
- * <p>Each file has its own instance. All instances of one load share the file counter and the texts read so far.
+ * <p>Each file has its own instance. All instances of one load share the counters and the texts read so far.
  */
 final class HoconIncluder implements ConfigIncluder, ConfigIncluderFile, ConfigIncluderURL, ConfigIncluderClasspath {
     private static final int MAX_DEPTH = 16;
     private static final int MAX_FILES = 256;
+    /** The parser needs several hundred bytes for each token, so a dense file below the size limit can fill the heap. */
+    private static final int MAX_TOKENS = 100_000;
+    /** Long words and comments count as one more token for this many characters. */
+    private static final int CHARACTERS_PER_TOKEN = 64;
+
+    private static final Pattern TOKEN = Pattern.compile("(?m)^\\h*+#.*|\\s++|\\W");
     private static final Pattern GLOB = Pattern.compile("[*?\\[{]");
     /** HOCON ends a line only at LF, so a comment would swallow the lines that follow a CR. */
     private static final Pattern BARE_CARRIAGE_RETURN = Pattern.compile("[^\r\n]\r++[^\r\n]");
@@ -67,18 +74,21 @@ final class HoconIncluder implements ConfigIncluder, ConfigIncluderFile, ConfigI
     private final int depth;
     private final Map<String, String> textsByFile;
     private final AtomicInteger fileCount;
+    private final AtomicLong tokenCount;
 
     private HoconIncluder(
             String currentFile,
             Optional<Path> directory,
             int depth,
             Map<String, String> textsByFile,
-            AtomicInteger fileCount) {
+            AtomicInteger fileCount,
+            AtomicLong tokenCount) {
         this.currentFile = currentFile;
         this.directory = directory;
         this.depth = depth;
         this.textsByFile = textsByFile;
         this.fileCount = fileCount;
+        this.tokenCount = tokenCount;
     }
 
     /** Carries an include error through the parser, which allows no checked exceptions. */
@@ -105,11 +115,31 @@ final class HoconIncluder implements ConfigIncluder, ConfigIncluderFile, ConfigI
      *     any
      */
     static HoconIncluder of(String name, Optional<Path> directory) {
-        return new HoconIncluder(name, directory, 0, new HashMap<>(), new AtomicInteger());
+        return new HoconIncluder(name, directory, 0, new HashMap<>(), new AtomicInteger(), new AtomicLong());
     }
 
     /** Parses a text and its includes, without resolving substitutions. */
     ConfigObject parse(String text, ConfigSyntax syntax) {
+        checkText(text);
+        textsByFile.put(currentFile, text);
+        return ConfigFactory.parseString(
+                        text,
+                        ConfigParseOptions.defaults()
+                                .setSyntax(syntax)
+                                .setOriginDescription(currentFile)
+                                .setIncluder(this))
+                .root();
+    }
+
+    /** Rejects a text that typesafe-config would misread, or could not hold in memory. */
+    private void checkText(String text) {
+        long tokens = TOKEN.matcher(text).results().count() + text.length() / CHARACTERS_PER_TOKEN;
+        if (tokenCount.addAndGet(tokens) > MAX_TOKENS) {
+            throw error(ConfigFault.ofFile(
+                    FaultReason.UNREADABLE,
+                    Position.of(currentFile),
+                    "the configuration has too many keys and values"));
+        }
         if (BARE_CARRIAGE_RETURN.matcher(text).find()) {
             throw error(ConfigFault.ofFile(
                     FaultReason.UNREADABLE,
@@ -124,14 +154,6 @@ final class HoconIncluder implements ConfigIncluder, ConfigIncluderFile, ConfigI
                     new Position(currentFile, line),
                     "a password in double quotes if it contains # or //, or else a space before the comment"));
         }
-        textsByFile.put(currentFile, text);
-        return ConfigFactory.parseString(
-                        text,
-                        ConfigParseOptions.defaults()
-                                .setSyntax(syntax)
-                                .setOriginDescription(currentFile)
-                                .setIncluder(this))
-                .root();
     }
 
     /** Returns the text of a parsed file, given its name as in {@link Position#file()}. */
@@ -216,7 +238,8 @@ final class HoconIncluder implements ConfigIncluder, ConfigIncluderFile, ConfigI
                 .findFirst()
                 .orElse(ConfigSyntax.CONF);
         try {
-            return new HoconIncluder(name, Optional.of(file.resolveSibling("")), depth + 1, textsByFile, fileCount)
+            return new HoconIncluder(
+                            name, Optional.of(file.resolveSibling("")), depth + 1, textsByFile, fileCount, tokenCount)
                     .parse(ConfigFileReader.read(file), syntax);
         } catch (ConfigException e) {
             throw new IncludeException(e);

@@ -265,7 +265,7 @@ final class HoconSection {
         return findKeyForKeepalivedKeyword(unknownKey)
                 .map(key -> "the Holdfast equivalent is " + key)
                 .or(() -> Suggestions.closest(unknownKey, knownKeys).map(key -> "did you mean " + key + "?"))
-                .orElseGet(() -> "the keys here are " + String.join(", ", knownKeys));
+                .orElseGet(() -> "valid keys here: " + String.join(", ", knownKeys));
     }
 
     /** Returns the key of this section that replaces a keepalived keyword. The keyword's note starts with that key. */

@@ -119,7 +119,7 @@ class DocumentedValuesTest {
             if (unknown.isPresent() && !block.endsWith("keys.NAME")) {
                 Stream<String> keys = Stream.of(unknown.get()
                                 .accepted()
-                                .replace("the keys here are ", "")
+                                .replace("valid keys here: ", "")
                                 .split(", "))
                         .map(key -> block + "." + key);
                 if (block.endsWith("[]")) {

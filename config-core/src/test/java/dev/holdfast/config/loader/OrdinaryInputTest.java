@@ -229,6 +229,13 @@ class OrdinaryInputTest {
     }
 
     @Test
+    void rejectsMoreValuesThanFitInMemory() throws IOException {
+        Files.writeString(directory.resolve("part.conf"), "x += [" + "a,".repeat(30_000) + "]");
+
+        assertThatThrownBy(() -> load("include \"part.conf\"\n".repeat(4))).hasMessageContaining("too many keys");
+    }
+
+    @Test
     void showsOnlyTheFirstErrors() {
         assertThatThrownBy(() -> load(INSTANCE + lines(1000, "THIS = 1")))
                 .hasMessageEndingWith("only the first 50 of 1000 errors are shown")

@@ -61,7 +61,8 @@ public sealed interface AdvertiseAddress {
         try {
             // The JDK would read 10.0.9 as 10.0.0.9, and 070 as 70 where other programs read 56.
             return Optional.of(InetAddress.ofLiteral(text))
-                    .filter(address -> text.indexOf(':') >= 0 || address.getHostAddress().equals(text));
+                    .filter(address ->
+                            text.indexOf(':') >= 0 || address.getHostAddress().equals(text));
         } catch (IllegalArgumentException e) {
             return Optional.empty();
         }
