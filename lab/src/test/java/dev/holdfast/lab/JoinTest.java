@@ -189,7 +189,7 @@ class JoinTest {
         assertThat(a.tryCommand("doctor").out()).contains("guarded on b; observe on a and c");
         assertThat(a.log() + b.log() + a.cluster() + a.command("get")).doesNotContain("hush");
 
-        String closedPort = "tcp:" + lab.host("a").address() + ":9";
+        String closedPort = "tcp:" + a.host().address() + ":9";
         assertThat(b.tryCommand("set", "witnesses", closedPort).err())
                 .contains("the witness " + closedPort + " blocks automatic quorum recovery");
     }
