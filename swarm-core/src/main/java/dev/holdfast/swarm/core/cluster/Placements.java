@@ -5,13 +5,10 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.ToLongFunction;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -23,10 +20,6 @@ import java.util.stream.Stream;
  * @param services the services that should have running tasks
  */
 public record Placements(List<Node> nodes, List<Service> services) {
-
-    private static final Pattern CONSTRAINT =
-            Pattern.compile("\\s*(?<key>\\S+?)\\s*(?<operator>[=!]=)\\s*(?<value>.*?)\\s*");
-    private static final String LABELS_INFIX = ".labels.";
 
     /**
      * A node as the scheduler sees it.
@@ -103,18 +96,20 @@ public record Placements(List<Node> nodes, List<Service> services) {
         if (!node.takesTasks()) {
             return Optional.of("a node that is ready and active");
         }
-        return findMismatch(service, node).or(() -> findShortage(service, node));
+        return findMismatch(service, node, /* ifNotUnderstood= */ false).or(() -> findShortage(service, node));
     }
 
     /**
      * Returns, by service ID, the IDs of the nodes that the service's constraints and image allow. Services that can
-     * run on every node are omitted.
+     * run on every node are omitted. A constraint that Holdfast does not understand rules out no node, because a
+     * service that seems unable to move would not be pinned to its data.
      */
     public Map<String, Set<String>> eligibleNodes() {
         Map<String, Set<String>> eligible = new HashMap<>();
         for (Service service : services) {
             Set<String> ids = nodes.stream()
-                    .filter(node -> findMismatch(service, node).isEmpty())
+                    .filter(node -> findMismatch(service, node, /* ifNotUnderstood= */ true)
+                            .isEmpty())
                     .map(Node::id)
                     .collect(Collectors.toSet());
             if (ids.size() < nodes.size()) {
@@ -125,9 +120,9 @@ public record Placements(List<Node> nodes, List<Service> services) {
     }
 
     /** Describes the constraint or CPU architecture that rules the node out, whatever else runs there. */
-    private static Optional<String> findMismatch(Service service, Node node) {
+    private static Optional<String> findMismatch(Service service, Node node, boolean ifNotUnderstood) {
         for (String constraint : service.constraints()) {
-            if (!isSatisfied(constraint, node)) {
+            if (!Constraint.evaluate(constraint, node.attributes()).orElse(ifNotUnderstood)) {
                 return Optional.of(constraint);
             }
         }
@@ -171,26 +166,6 @@ public record Placements(List<Node> nodes, List<Service> services) {
         long wanted = amount.applyAsLong(service.reserved());
         long used = tasks.stream().map(Service::reserved).mapToLong(amount).sum();
         return wanted == 0 || wanted <= amount.applyAsLong(node.resources()) - used;
-    }
-
-    private static boolean isSatisfied(String constraint, Node node) {
-        Matcher parts = CONSTRAINT.matcher(constraint);
-        if (!parts.matches()) {
-            return false;
-        }
-        String actual = node.attributes().getOrDefault(normalizeKey(parts.group("key")), "");
-        boolean equal = actual.equalsIgnoreCase(parts.group("value"));
-        return parts.group("operator").equals("==") ? equal : !equal;
-    }
-
-    /** Converts a constraint's key to lower case, except for a label's name, which Swarm treats as case-sensitive. */
-    private static String normalizeKey(String key) {
-        String lowerCase = key.toLowerCase(Locale.ROOT);
-        if (!lowerCase.contains(LABELS_INFIX)) {
-            return lowerCase;
-        }
-        int labelStart = lowerCase.indexOf(LABELS_INFIX) + LABELS_INFIX.length();
-        return lowerCase.substring(0, labelStart) + key.substring(labelStart);
     }
 
     /** Converts the kernel's name of an architecture, which nodes report, to Go's name, which images use. */

@@ -11,7 +11,9 @@ public record Subnet(InetAddress address, int prefixLength) {
     public static Optional<Subnet> parse(String cidr) {
         String[] parts = cidr.split("/", -1);
         return parts.length == 2 && parts[1].matches("\\d{1,3}")
-                ? AdvertiseAddress.parseLiteral(parts[0]).map(ip -> new Subnet(ip, Integer.parseInt(parts[1])))
+                ? AdvertiseAddress.parseLiteral(parts[0])
+                        .map(ip -> new Subnet(ip, Integer.parseInt(parts[1])))
+                        .filter(subnet -> subnet.prefixLength <= Byte.SIZE * subnet.address.getAddress().length)
                 : Optional.empty();
     }
 

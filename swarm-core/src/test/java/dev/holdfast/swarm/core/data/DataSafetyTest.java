@@ -81,6 +81,27 @@ class DataSafetyTest {
         assertForceAllowedWithPins(expectedPins);
     }
 
+    /** The service is stopped, so no running task reveals that a constraint was misread. */
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            # constraint of db,        expected pins
+            node.ip==10.0.0.0/24,      db on host3
+            NODE.IP == 10.0.0.9/8,     db on host3
+            node.ip!=192.168.0.0/16,   db on host3
+            node.ip!=fd00::/8,         db on host3
+            node.ip==10.0.0.3/32,      ''
+            node.ip==::ffff:10.0.0.3,  ''
+            node.ip!=10.0.0.2/31,      ''
+            node.zone==east,           db on host3
+            node.labels.size>=2,       db on host3
+            """)
+    void readsSubnetsAndAssumesThatUnknownConstraintAllowsEveryNode(String constraint, String expectedPins) {
+        swarm.constraints.add(constraint);
+        swarm.runsOn("m3").poll();
+        loseLeaderWhileReplacingTask(TaskState.READY, TaskState.READY);
+        assertForceAllowedWithPins(expectedPins);
+    }
+
     @Test
     void pinsReplicasThatShareOneHost() {
         swarm.replicas = 2;
