@@ -10,6 +10,7 @@ import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.HttpURLConnection;
 import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.net.URI;
@@ -36,6 +37,9 @@ import org.jspecify.annotations.Nullable;
  * connection, thread and deadline, so a hanging request delays no other. Interrupting the caller cancels its
  * request. The client is thread-safe, and needs no closing because nothing stays open between requests.
  *
+ * <p>Paths get the daemon's own API version as their prefix. Docker has deprecated paths without a version, and no
+ * fixed version is accepted by all supported daemons.
+ *
  * <p>The bodies of requests and of successful responses may contain join tokens, so they never appear in logs or
  * failures.
  */
@@ -57,6 +61,9 @@ public final class DockerConnection {
     private final URI dockerHost;
     private final DockerRequestListener listener;
     private @Nullable DockerHttpClient transport;
+
+    /** A prefix such as {@code /v1.41}. It is null before the first response, and empty if a proxy hides the version. */
+    private volatile @Nullable String versionPrefix;
 
     /** Parses the body of a successful response. */
     interface BodyReader<T> {
@@ -129,7 +136,7 @@ public final class DockerConnection {
     private <T> ApiReply<T> exchangeWithTimeout(
             String method, String path, Optional<JsonNode> body, Duration timeout, BodyReader<T> reader) {
         AtomicBoolean responseStarted = new AtomicBoolean();
-        FutureTask<ApiReply<T>> task = new FutureTask<>(() -> exchange(method, path, body, stream -> {
+        FutureTask<ApiReply<T>> task = new FutureTask<>(() -> exchangeWithVersion(method, path, body, stream -> {
             responseStarted.set(true);
             return reader.read(stream);
         }));
@@ -165,18 +172,43 @@ public final class DockerConnection {
         // After a 503, the HTTP client repeats a request unless its body is a stream, which it cannot replay. So
         // changes are sent with a streamed body, even an empty one. The exception is starting a container, where Docker
         // rejects such a body (postContainersStart in Moby). That request is safe to repeat.
-        if (!method.equals("GET") && !path.matches("/containers/[^/]+/start")) {
+        if (!method.equals("GET") && !path.matches(".*/containers/[^/]+/start")) {
             String text = body.map(JsonNode::toString).orElse("");
             request.body(new ByteArrayInputStream(text.getBytes(StandardCharsets.UTF_8)));
         }
         return request;
     }
 
+    private <T> ApiReply<T> exchangeWithVersion(
+            String method, String path, Optional<JsonNode> body, BodyReader<T> reader) {
+        if (versionPrefix == null
+                && exchange("GET", "/_ping", Optional.empty(), _ -> "done") instanceof ApiReply.Failed<String> failed) {
+            return new ApiReply.Failed<>(failed.fault(), failed.detail());
+        }
+        ApiReply<T> reply = exchange(method, versionPrefix + path, body, reader);
+        // Docker has been replaced with another release. It checks the version before it acts on a request
+        // (VersionMiddleware in Moby), so even a change is safe to repeat.
+        boolean wrongVersion = reply instanceof ApiReply.Refused<T>(int status, String message)
+                && status == HttpURLConnection.HTTP_BAD_REQUEST
+                && message.startsWith("client version ");
+        return wrongVersion ? exchange(method, versionPrefix + path, body, reader) : reply;
+    }
+
+    private void rememberVersion(@Nullable String version) {
+        if (version != null && version.matches("\\d+\\.\\d+")) {
+            versionPrefix = "/v" + version;
+        } else if (versionPrefix == null) {
+            versionPrefix = "";
+        }
+    }
+
     private <T> ApiReply<T> exchange(String method, String path, Optional<JsonNode> body, BodyReader<T> reader) {
         var request = newRequest(method, path, body);
         try (DockerHttpClient.Response response = transport().execute(request.build())) {
+            rememberVersion(response.getHeader("Api-Version"));
             int status = response.getStatusCode();
-            if (status >= 200 && status < 300) {
+            // Docker responds with 304 if a container is already started or already stopped.
+            if ((status >= 200 && status < 300) || status == HttpURLConnection.HTTP_NOT_MODIFIED) {
                 return new ApiReply.Ok<>(reader.read(response.getBody()));
             }
             byte[] error = response.getBody().readNBytes(MAX_ERROR_BYTES);

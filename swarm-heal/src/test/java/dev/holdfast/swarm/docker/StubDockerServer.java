@@ -26,6 +26,12 @@ final class StubDockerServer {
 
     private static HttpServer start(InetSocketAddress address) throws IOException {
         HttpServer server = HttpServer.create(address, 0);
+        // Like a proxy, the stub reveals no API version, so that paths have no prefix.
+        server.createContext("/_ping", exchange -> {
+            try (exchange) {
+                exchange.sendResponseHeaders(200, NO_BODY);
+            }
+        });
         server.start();
         return server;
     }
@@ -56,7 +62,7 @@ final class StubDockerServer {
 
     /** Sets or replaces the handler for a path. */
     void handle(String path, HttpHandler handler) {
-        if (!paths.add(path)) {
+        if (!paths.add(path) || path.equals("/_ping")) {
             server.removeContext(path);
         }
         server.createContext(path, handler);

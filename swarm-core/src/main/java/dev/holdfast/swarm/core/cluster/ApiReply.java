@@ -56,4 +56,9 @@ public sealed interface ApiReply<T> {
             case NotSent<T>(String reason) -> reason;
         };
     }
+
+    /** Returns whether Docker has rejected the request with a message that contains the text. */
+    default boolean isRefusedWith(String text) {
+        return this instanceof Refused<T> refused && refused.message().contains(text);
+    }
 }
