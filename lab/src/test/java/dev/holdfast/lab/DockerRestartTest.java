@@ -106,6 +106,10 @@ class DockerRestartTest {
         Files.writeString(settings, "{ \"log-opts\": { \"max-sze\": \"10m\" } }");
         assertThat(holdfast.apply("doctor")).contains(WOULD_NOT_START, "unknown log opt 'max-sze'");
 
+        Files.writeString(settings, "{ \"bip\": \"172.30.0.1\" }");
+        Await.until(
+                "the status to report it", LONG, () -> holdfast.apply("status").contains("bip must be"));
+        assertThat(holdfast.apply("doctor")).containsOnlyOnce(WOULD_NOT_START);
         boolean canValidate = !survivor.version().startsWith("20.");
         if (canValidate) {
             // The lab starts Docker with --debug, and a setting must not be both a flag and in the file.

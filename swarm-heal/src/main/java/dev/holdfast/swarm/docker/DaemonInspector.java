@@ -30,6 +30,9 @@ final class DaemonInspector {
     private final DockerApi api;
     private final DaemonValidator validator;
 
+    /** Spares a healthy host a failing request with every inspection. */
+    private volatile JsonNode acceptedLogRequest = DockerJson.JSON.missingNode();
+
     DaemonInspector(DockerApi api) {
         this.api = api;
         this.validator = new DaemonValidator(api.client());
@@ -44,8 +47,8 @@ final class DaemonInspector {
     }
 
     /**
-     * Returns the reason, if any, why a containerized agent would not come back after a restart of Docker. Holdfast may
-     * have drained this node for the restart, and only a running agent can undo that.
+     * Returns the reason, if any, why a containerized agent could not restart Docker, or would not come back
+     * afterward. Holdfast may have drained this node for the restart, and only a running agent can undo that.
      */
     private ApiReply<Optional<String>> checkAgentSurvivesRestart() {
         if (!OwnContainer.exists()) {
@@ -54,8 +57,15 @@ final class DaemonInspector {
         ApiReply<OwnContainer> reply = OwnContainer.inspect(api.client(), api.timeout());
         return reply instanceof ApiReply.Refused<OwnContainer>
                 ? new ApiReply.Ok<>(Optional.of("Docker cannot find the agent's container"))
-                : reply.map(own -> Optional.of("the agent's container was not started with --restart always")
-                        .filter(_ -> !own.returnsWithDocker()));
+                : reply.map(DaemonInspector::findRestartObstacle);
+    }
+
+    private static Optional<String> findRestartObstacle(OwnContainer own) {
+        if (!own.returnsWithDocker()) {
+            return Optional.of("the agent's container was not started with --restart always");
+        }
+        return Optional.of("the image of the agent's container no longer exists")
+                .filter(_ -> own.lacksImage());
     }
 
     private ApiReply<String> readVersion() {
@@ -91,10 +101,12 @@ final class DaemonInspector {
         List<String> errors = new ArrayList<>();
         // If this process cannot read the file, Docker may still be able to check it.
         byte[] content = {};
+        List<String> invalidValues = List.of();
         try (InputStream in = Files.newInputStream(files.resolve(file))) {
             content = in.readNBytes(MAX_CONFIG_BYTES);
             JsonNode settings = parse(content, version);
             errors.addAll(findSwarmConflicts(file, settings));
+            invalidValues = DaemonSettings.findErrors(settings, describe(daemon, version, files));
             findLogError(settings, daemon)
                     .ifPresent(error -> errors.add("Docker rejects the log-opts in " + file + ": " + error));
         } catch (JacksonException _) {
@@ -105,12 +117,26 @@ final class DaemonInspector {
                 return List.of();
             }
         }
-        if (daemon.isPresent() && !isBefore23(version)) {
-            validator
-                    .findError(daemon.get(), ByteBuffer.wrap(content))
-                    .ifPresent(error -> errors.add("dockerd --validate rejects " + file + ": " + error));
+        Optional<String> rejection = daemon.isPresent() && !isBefore23(version)
+                ? validator.findError(daemon.get(), ByteBuffer.wrap(content))
+                : Optional.empty();
+        if (rejection.isPresent()) {
+            // This may well be one of the invalid values, which would otherwise be reported twice.
+            errors.add("dockerd --validate rejects " + file + ": " + rejection.get());
+        } else {
+            invalidValues.forEach(error -> errors.add("in " + file + ", " + error));
         }
         return List.copyOf(errors);
+    }
+
+    private DaemonSettings.Daemon describe(Optional<DaemonProcess> process, String version, HostFiles files) {
+        return new DaemonSettings.Daemon(
+                majorVersion(version),
+                process.map(daemon -> String.join(" ", daemon.flags())),
+                () -> api.get("/info", JsonNode.class) instanceof ApiReply.Ok<JsonNode>(JsonNode info)
+                        ? Optional.of(info)
+                        : Optional.empty(),
+                files::isMissing);
     }
 
     /**
@@ -128,13 +154,23 @@ final class DaemonInspector {
         ObjectNode container = DockerJson.JSON.createObjectNode();
         container.putArray("Cmd").add("true");
         container.withObject("/HostConfig/LogConfig").put("Type", driver).set("Config", settings.get("log-opts"));
-        return api.post("/containers/create?name=-", container) instanceof ApiReply.Refused<JsonNode> refused
-                ? Optional.of(refused.message()).filter(LOG_ERROR.asPredicate())
-                : Optional.empty();
+        if (container.equals(acceptedLogRequest)
+                || !(api.post("/containers/create?name=-", container) instanceof ApiReply.Refused<JsonNode> refused)) {
+            return Optional.empty();
+        }
+        if (refused.isRefusedWith("Invalid container name")) {
+            acceptedLogRequest = container;
+        }
+        return Optional.of(refused.message()).filter(LOG_ERROR.asPredicate());
     }
 
     private static boolean isBefore23(String version) {
-        return version.matches("(1\\d|20)\\..*");
+        return majorVersion(version) < 23;
+    }
+
+    /** A development build has no version number, and counts as the newest version. */
+    private static int majorVersion(String version) {
+        return version.matches("\\d{2,3}\\..*") ? Integer.parseInt(version.split("\\.", 2)[0]) : Integer.MAX_VALUE;
     }
 
     /**

@@ -19,9 +19,20 @@ final class DaemonValidator {
     /** A recovery asks twice per second, so a verdict is reused for this long unless the file or the daemon changes. */
     private static final Duration MAX_AGE = Duration.ofSeconds(15);
 
+    /**
+     * Replaces {@link #MAX_AGE} for a readable file that Docker has accepted. The status asks twice per minute, and each
+     * run may need a container.
+     */
+    private static final Duration MAX_AGE_IF_VALID = Duration.ofHours(1);
+
     private static final int MAX_ERROR_LENGTH = 300;
 
-    private record Verdict(DaemonProcess daemon, ByteBuffer settings, Optional<String> error, long nanos) {}
+    private record Verdict(DaemonProcess daemon, ByteBuffer settings, Optional<String> error, long nanos) {
+        boolean isFresh() {
+            Duration maxAge = error.isEmpty() && settings.hasRemaining() ? MAX_AGE_IF_VALID : MAX_AGE;
+            return System.nanoTime() - nanos < maxAge.toNanos();
+        }
+    }
 
     private final DockerApi api;
     private @Nullable Verdict last;
@@ -39,8 +50,7 @@ final class DaemonValidator {
         Optional<Verdict> earlier = Optional.ofNullable(last)
                 .filter(verdict ->
                         verdict.daemon().equals(daemon) && verdict.settings().equals(settings));
-        boolean isFresh = earlier.filter(verdict -> System.nanoTime() - verdict.nanos() < MAX_AGE.toNanos())
-                .isPresent();
+        boolean isFresh = earlier.filter(Verdict::isFresh).isPresent();
         if (!isFresh && run(daemon) instanceof ApiReply.Ok<HostCommand.Exit>(HostCommand.Exit exit)) {
             last = new Verdict(daemon, settings, parseError(exit), System.nanoTime());
             return last.error();

@@ -35,8 +35,7 @@ import java.util.function.Function;
 
 /**
  * Typed JSON requests to the Docker HTTP API, with one timeout for all of them. The gateways in this package
- * build on it. Paths have no API version prefix, so the daemon uses its own version; new daemons reject old
- * fixed versions.
+ * build on it.
  */
 record DockerApi(DockerConnection client, Duration timeout) {
 
@@ -185,8 +184,7 @@ record DockerApi(DockerConnection client, Duration timeout) {
      * identifies it.
      */
     private static boolean isVersionConflict(ApiReply<String> reply) {
-        return reply instanceof ApiReply.Refused<String> refused
-                && refused.message().contains("update out of sequence");
+        return reply.isRefusedWith("update out of sequence");
     }
 
     /**
@@ -220,8 +218,7 @@ record DockerApi(DockerConnection client, Duration timeout) {
     }
 
     /** Lists the running containers of Swarm tasks on this host. */
-    ApiReply<List<TaskContainer>> listTaskContainers() {
-        MountClassifier mounts = MountClassifier.ofThisHost(this);
+    ApiReply<List<TaskContainer>> listTaskContainers(MountClassifier mounts) {
         return list("/containers/json" + filter("label", "com.docker.swarm.service.id"), Container.class, container -> {
             Map<String, String> labels = orEmpty(container.getLabels());
             return new TaskContainer(

@@ -14,15 +14,18 @@ import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.docker.DockerJson.LabeledContainer;
 import java.net.InetAddress;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
@@ -51,7 +54,13 @@ final class DockerClaimants {
     /** Limits the bindings of one container, because a port range can publish thousands. */
     private static final int MAX_BINDINGS = 256;
 
-    private DockerClaimants() {}
+    private record Signal(String number, Instant sentAt) {}
+
+    /**
+     * The recent signals by container ID. Docker retains only 256 events, and each health check produces three, so it
+     * can forget a signal long before the container has stopped.
+     */
+    private volatile Map<String, Signal> seenSignals = Map.of();
 
     /**
      * Lists three kinds of container: those with the VIP label, the standalone proxies that publish a web port, and the
@@ -59,7 +68,7 @@ final class DockerClaimants {
      *
      * @param proxies the names of the standalone proxies that were seen running earlier
      */
-    static ApiReply<List<Claimant>> read(DockerApi api, List<String> proxies) {
+    ApiReply<List<Claimant>> read(DockerApi api, List<String> proxies) {
         // Docker does the filtering, because other containers may publish so many ports that the list is unreadable.
         Map<String, LabeledContainer> byName = new LinkedHashMap<>();
         return collect(api, DockerApi.filter("label", Claimant.LABEL), _ -> true, byName)
@@ -98,16 +107,28 @@ final class DockerClaimants {
         return collect(api, DockerApi.filter(Map.of("name", missing)) + "&all=true", isProxy, byName);
     }
 
-    private static List<Claimant> toClaimants(DockerApi api, Collection<LabeledContainer> containers) {
+    private List<Claimant> toClaimants(DockerApi api, Collection<LabeledContainer> containers) {
         if (containers.isEmpty()) {
             return List.of();
         }
-        Map<String, String> signals = new HashMap<>();
-        boolean signalsKnown = readLastSignals(api, signals);
+        Map<String, Signal> signals = new HashMap<>(seenSignals);
+        Instant cutoff = Instant.now().minus(MAX_STOP_DURATION);
+        signals.values().removeIf(signal -> signal.sentAt().isBefore(cutoff));
+        Set<String> forgottenByDocker = new HashSet<>(signals.keySet());
+        boolean signalsKnown = readLastSignals(api, signals, forgottenByDocker::remove);
+        for (LabeledContainer container : containers) {
+            String id = text(container.getId());
+            Signal signal = signals.get(id);
+            if (signal != null && forgottenByDocker.contains(id) && hasStartedAfter(api, id, signal.sentAt())) {
+                signals.remove(id);
+            }
+        }
+        seenSignals = signals;
         List<Claimant> claimants = new ArrayList<>();
         for (LabeledContainer container : containers) {
             String id = text(container.getId());
-            boolean toldToStop = signals.containsKey(id) && isStopSignal(api, id, signals.get(id));
+            Signal signal = signals.get(id);
+            boolean toldToStop = signal != null && isStopSignal(api, id, signal.number());
             boolean hasEnded = ENDED_STATES.contains(text(container.getState()));
             // A container that has crashed stays in the list, so that the crash is reported. One that someone has
             // stopped does not. Without Docker's events, the two cannot be told apart.
@@ -122,21 +143,35 @@ final class DockerClaimants {
     /**
      * Collects, by container ID, the last signal sent to each container since its start, and returns whether Docker
      * has answered. Only Docker's events show that a container is being stopped.
+     *
+     * @param onEvent receives the ID of the container of each event
      */
-    private static boolean readLastSignals(DockerApi api, Map<String, String> signals) {
+    private static boolean readLastSignals(DockerApi api, Map<String, Signal> signals, Consumer<String> onEvent) {
         ApiReply<String> reply = api.readPastEvents(SIGNAL_EVENTS_FILTER, MAX_STOP_DURATION, event -> {
             String containerId = event.at("/Actor/ID").asText();
+            Instant time = event.has("timeNano")
+                    ? Instant.EPOCH.plusNanos(event.get("timeNano").asLong())
+                    : Instant.now();
+            onEvent.accept(containerId);
             switch (text(event, "Action")) {
                 case "kill" ->
                     signals.put(
-                            containerId, event.at("/Actor/Attributes/signal").asText());
+                            containerId,
+                            new Signal(event.at("/Actor/Attributes/signal").asText(), time));
                 // "docker stop" sends no signal to a container that is waiting for its restart.
-                case "stop" -> signals.put(containerId, SIGTERM);
+                case "stop" -> signals.put(containerId, new Signal(SIGTERM, time));
                 // The container has started again, so earlier signals no longer apply.
                 default -> signals.remove(containerId);
             }
         });
         return reply instanceof ApiReply.Ok<String>;
+    }
+
+    /** Detects a start whose event Docker has forgotten too. */
+    private static boolean hasStartedAfter(DockerApi api, String id, Instant time) {
+        return api.get("/containers/" + id + "/json", JsonNode.class) instanceof ApiReply.Ok<JsonNode>(var container)
+                && DockerJson.instant(text(container.path("State"), "StartedAt"))
+                        .isAfter(time);
     }
 
     /** Returns whether the signal number is a common stop signal, or the container's own {@code STOPSIGNAL}. */

@@ -10,6 +10,7 @@ import static dev.holdfast.swarm.docker.DockerJson.text;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.github.dockerjava.api.command.InspectContainerResponse;
 import com.github.dockerjava.api.model.PortConfig;
 import com.github.dockerjava.api.model.ServiceModeConfig;
 import com.github.dockerjava.api.model.ServiceRestartCondition;
@@ -59,17 +60,20 @@ public final class DockerServiceGateway implements ServiceGateway {
 
     private final DockerApi api;
     private final DaemonInspector daemonInspector;
+    private final LocalVolumes volumes;
+    private final DockerClaimants claimants = new DockerClaimants();
     /** Set permanently once the full task list was too large to read. From then on, ended tasks are omitted. */
     private volatile boolean taskHistoryTooLarge;
 
     public DockerServiceGateway(DockerConnection client) {
         this.api = new DockerApi(client, DockerApi.READ_TIMEOUT);
         this.daemonInspector = new DaemonInspector(api);
+        this.volumes = new LocalVolumes(api);
     }
 
     @Override
     public ApiReply<List<SwarmService>> listServices() {
-        MountClassifier mounts = MountClassifier.ofThisHost(api);
+        MountClassifier mounts = volumes.newClassifier();
         return api.list(
                 "/services",
                 ServiceModel.class,
@@ -78,7 +82,7 @@ public final class DockerServiceGateway implements ServiceGateway {
 
     @Override
     public ApiReply<List<Claimant>> listClaimants(List<String> proxies) {
-        return DockerClaimants.read(api, proxies);
+        return claimants.read(api, proxies);
     }
 
     @Override
@@ -164,6 +168,7 @@ public final class DockerServiceGateway implements ServiceGateway {
     public ApiReply<List<StandaloneContainer>> listStandaloneContainers() {
         return StandaloneContainers.inspect(
                 api,
+                InspectContainerResponse.class,
                 container -> new StandaloneContainer(
                         text(container.getId()),
                         StandaloneContainers.name(container),
@@ -177,7 +182,7 @@ public final class DockerServiceGateway implements ServiceGateway {
 
     @Override
     public ApiReply<Set<String>> listStandaloneData() {
-        return StandaloneContainers.listDataKeys(api);
+        return StandaloneContainers.listDataKeys(api, volumes.newClassifier());
     }
 
     @Override
@@ -187,7 +192,8 @@ public final class DockerServiceGateway implements ServiceGateway {
 
     @Override
     public ApiReply<String> stop(String containerId) {
-        return api.command("POST", "/containers/" + containerId + "/stop");
+        ApiReply<String> reply = api.command("POST", "/containers/" + containerId + "/stop");
+        return reply.isRefusedWith("No such container") ? new ApiReply.Ok<>("done") : reply;
     }
 
     @Override
@@ -217,12 +223,12 @@ public final class DockerServiceGateway implements ServiceGateway {
 
     @Override
     public ApiReply<List<TaskContainer>> listTaskContainers() {
-        return api.listTaskContainers();
+        return api.listTaskContainers(volumes.newClassifier());
     }
 
     @Override
     public ApiReply<Map<SharedVolume, Instant>> findSharedVolumes(Instant now) {
-        return SharedVolumes.find(api, now);
+        return SharedVolumes.find(api, volumes.newClassifier(), now);
     }
 
     @Override
@@ -239,7 +245,7 @@ public final class DockerServiceGateway implements ServiceGateway {
      * with the original. Returns the shell command with which an operator can delete them later.
      */
     private static ApiReply<Optional<String>> createVolumeKeeper(DockerApi api, String name, JsonNode original) {
-        ObjectNode body = DockerJson.JSON.createObjectNode().put("Image", text(original, "Image"));
+        ObjectNode body = DockerJson.JSON.createObjectNode();
         // The entrypoint does not exist, so that an accidental start cannot run a second instance of the service.
         body.putArray("Entrypoint").add("/holdfast-only-keeps-volumes");
         // Each volume is mounted by name, because VolumesFrom protects only those that the image declares.
@@ -259,8 +265,13 @@ public final class DockerServiceGateway implements ServiceGateway {
         String removalCommand =
                 "docker rm -v " + name + " && docker volume rm " + String.join(" ", mounts.findValuesAsText("Source"));
         body.putObject("Labels").put(KEPT_LABEL, removalCommand);
-        ApiReply<String> reply = api.command("POST", "/containers/create?name=" + name, body);
-        boolean alreadyExists = reply instanceof ApiReply.Refused<String>(int status, String _)
+        String path = "/containers/create?name=" + name;
+        ApiReply<JsonNode> reply = ContainerImage.of(original).createContainer(api, path, body);
+        if (reply.isRefusedWith(ContainerImage.NOT_FOUND)) {
+            // The container never runs, so it can do without an image.
+            reply = api.post(path, body);
+        }
+        boolean alreadyExists = reply instanceof ApiReply.Refused<JsonNode>(int status, String _)
                 && status == HttpURLConnection.HTTP_CONFLICT;
         return alreadyExists
                 ? new ApiReply.Ok<>(Optional.of(removalCommand))

@@ -1,10 +1,8 @@
 package dev.holdfast.swarm.docker;
 
-import static dev.holdfast.swarm.docker.DockerJson.orEmpty;
 import static dev.holdfast.swarm.docker.DockerJson.text;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.github.dockerjava.api.command.InspectContainerResponse;
 import com.github.dockerjava.api.model.Swarm;
 import com.github.dockerjava.api.model.SwarmJoinTokens;
 import dev.holdfast.swarm.api.JoinTokens;
@@ -22,7 +20,6 @@ import dev.holdfast.swarm.core.cluster.SwarmInventory;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.docker.DockerJson.RawObject;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 
@@ -54,30 +51,15 @@ public final class DockerSwarmAdministration implements SwarmAdministration {
 
     @Override
     public ApiReply<NodeSetup> readNodeSetup() {
-        return StandaloneContainers.inspect(api, DockerSwarmAdministration::attachments)
-                .map(attachments -> new NodeSetup(
-                        swarmGateway.readNodeAddresses().orElse(NodeAddresses.DEFAULTS),
-                        attachments.stream().flatMap(List::stream).toList()));
-    }
-
-    /** Returns the Swarm networks of a running container, so that it can be reconnected to them after a rejoin. */
-    private static List<NetworkAttachment> attachments(InspectContainerResponse container) {
-        if (!Boolean.TRUE.equals(StandaloneContainers.state(container).getRunning())) {
-            return List.of();
-        }
-        return StandaloneContainers.swarmNetworks(container)
-                .map(network -> new NetworkAttachment(
-                        StandaloneContainers.name(container),
-                        network.getKey(),
-                        orEmpty(network.getValue().getAliases())))
-                .toList();
+        return new DockerAttachments(api)
+                .list(swarmGateway.dataRoot())
+                .map(attachments ->
+                        new NodeSetup(swarmGateway.readNodeAddresses().orElse(NodeAddresses.DEFAULTS), attachments));
     }
 
     @Override
     public ApiReply<String> attach(NetworkAttachment attachment) {
-        ObjectNode body = DockerJson.JSON.createObjectNode().put("Container", attachment.container());
-        attachment.aliases().forEach(body.withArray("/EndpointConfig/Aliases")::add);
-        return api.command("POST", "/networks/" + attachment.network() + "/connect", body);
+        return new DockerAttachments(api).restore(attachment);
     }
 
     @Override

@@ -32,7 +32,7 @@ public final class DockerUserPins {
 
     /** Returns the details of all services by ID. Requires a leader. */
     public ApiReply<Map<String, PinCandidate.Details>> listDetails() {
-        MountClassifier mounts = MountClassifier.ofThisHost(api);
+        MountClassifier mounts = new LocalVolumes(api).newClassifier();
         Map<String, PinCandidate.Details> details = new HashMap<>();
         return api.forEach(
                         "/services",

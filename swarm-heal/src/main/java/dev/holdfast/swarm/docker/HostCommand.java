@@ -97,7 +97,7 @@ public final class HostCommand {
                 .putObject("LogConfig")
                 .put("Type", "json-file");
         return OwnContainer.inspect(api.client(), api.timeout())
-                .flatMap(own -> api.post("/containers/create", container.put("Image", own.image())))
+                .flatMap(own -> own.image().createContainer(api, "/containers/create", container))
                 .map(created -> "/containers/" + created.path("Id").asText());
     }
 

@@ -66,6 +66,15 @@ public record HostFiles(Path root, Predicate<Path> isVisible) {
         }
     }
 
+    /** Returns whether the file is known not to exist, as opposed to being hidden from this process. */
+    boolean isMissing(Path path) {
+        try {
+            return Files.notExists(resolve(path));
+        } catch (IOException _) {
+            return false;
+        }
+    }
+
     /** The kernel would resolve an absolute link against the root of this process instead of the host's. */
     private Path followLinks(Path path, int linksLeft) throws IOException {
         Path prefix = OWN_ROOT;

@@ -4,14 +4,12 @@ import static dev.holdfast.swarm.docker.DockerJson.orEmpty;
 import static dev.holdfast.swarm.docker.DockerJson.text;
 
 import com.github.dockerjava.api.command.InspectVolumeResponse;
-import com.github.dockerjava.api.command.ListVolumesResponse;
 import com.github.dockerjava.api.model.Container;
 import com.github.dockerjava.api.model.ContainerMount;
 import com.github.dockerjava.api.model.Driver;
 import com.github.dockerjava.api.model.Mount;
 import com.github.dockerjava.api.model.MountType;
 import com.github.dockerjava.api.model.VolumeOptions;
-import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.DataLocation;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.docker.DockerJson.ServiceModel;
@@ -21,16 +19,16 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Supplier;
+import java.util.function.BiFunction;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Determines the {@link DataLocation} of a service or container from its mounts, so that a recovery does not move a
  * task away from its data. Named volumes and writable bind mounts count as data, and data is local unless it is known
- * to be on shared storage. An instance caches this host's volumes, so create a new one for each listing.
+ * to be on shared storage. {@link LocalVolumes} creates an instance for each listing.
  */
 final class MountClassifier {
 
@@ -65,33 +63,23 @@ final class MountClassifier {
     /** Matches a mount source whose template gives every task a new volume, so that no data carries over. */
     private static final Pattern NAMED_AFTER_TASK = Pattern.compile("\\.Task\\.(ID|Name)");
 
-    /** Matches the names that cannot be an anonymous volume's, because they are too short or not hexadecimal. */
-    private static final String NAMED_VOLUME_REGEX = "^.{1,63}$|[^0-9a-f]";
+    private final MountTable table;
+    private final Function<String, Map<String, InspectVolumeResponse>> volumesForService;
+    private final BiFunction<String, String, Map<String, InspectVolumeResponse>> volumesForContainer;
 
     /**
-     * The request for named volumes of the local driver. It excludes plug-ins, which may hang, and anonymous
-     * volumes, of which old hosts have thousands.
+     * Both functions return existing volumes by name, which include the requested one if it exists.
+     *
+     * @param volumesForService takes the name of a volume
+     * @param volumesForContainer takes the ID of a container and the name of one of its volumes
      */
-    private static final String NAMED_VOLUMES =
-            "/volumes" + DockerApi.filter(Map.of("driver", List.of("local"), "name", List.of(NAMED_VOLUME_REGEX)));
-
-    private final MountTable table;
-    private final Supplier<List<InspectVolumeResponse>> listVolumes;
-    /** This host's named volumes; null until they are first needed. */
-    private @Nullable List<InspectVolumeResponse> volumes;
-
-    MountClassifier(MountTable table, Supplier<List<InspectVolumeResponse>> listVolumes) {
+    MountClassifier(
+            MountTable table,
+            Function<String, Map<String, InspectVolumeResponse>> volumesForService,
+            BiFunction<String, String, Map<String, InspectVolumeResponse>> volumesForContainer) {
         this.table = table;
-        this.listVolumes = listVolumes;
-    }
-
-    static MountClassifier ofThisHost(DockerApi api) {
-        return new MountClassifier(MountTable.ofThisHost(), () -> listNamedVolumes(api));
-    }
-
-    private static List<InspectVolumeResponse> listNamedVolumes(DockerApi api) {
-        ApiReply<ListVolumesResponse> reply = api.get(NAMED_VOLUMES, ListVolumesResponse.class);
-        return reply instanceof ApiReply.Ok<ListVolumesResponse>(var listed) ? orEmpty(listed.getVolumes()) : List.of();
+        this.volumesForService = volumesForService;
+        this.volumesForContainer = volumesForContainer;
     }
 
     /** Returns where a task of the service would store its data if it started on this host. */
@@ -137,9 +125,10 @@ final class MountClassifier {
         if (volume.isEmpty()) {
             return classifyBind(text(mount.getSource()), Boolean.FALSE.equals(mount.getRw()));
         }
-        // A container's mount has no driver options. Pass the volume's host path as "mountpoint" instead, so that
-        // classifyVolume can check whether an unknown plug-in has mounted shared storage there.
-        return classifyVolume(volume, text(mount.getDriver()), Map.of("mountpoint", text(mount.getSource())));
+        return text(mount.getDriver()).equals("local")
+                ? classifyLocalDriverVolume(
+                        volume, Map.of(), volumesForContainer.apply(text(container.getId()), volume))
+                : classifyPluginVolume(text(mount.getDriver()), text(mount.getSource()));
     }
 
     static boolean isAnonymousVolume(ContainerMount mount) {
@@ -181,24 +170,22 @@ final class MountClassifier {
     }
 
     private DataLocation classifyVolume(String name, String driver, Map<String, String> declaredOptions) {
-        if (driver.isEmpty() || driver.equals("local")) {
-            return classifyLocalDriverVolume(name, declaredOptions);
-        }
-        return sharedIf(
-                SHARED_PLUGIN.matcher(driver).find() || table.isShared(text(declaredOptions.get("mountpoint"))));
+        return driver.isEmpty() || driver.equals("local")
+                ? classifyLocalDriverVolume(name, declaredOptions, volumesForService.apply(name))
+                : classifyPluginVolume(driver, text(declaredOptions.get("mountpoint")));
+    }
+
+    /** An unknown plug-in counts as shared if shared storage is mounted at the volume's path on the host. */
+    private DataLocation classifyPluginVolume(String driver, String path) {
+        return sharedIf(SHARED_PLUGIN.matcher(driver).find() || table.isShared(path));
     }
 
     /** The local driver passes its options "type", "device" and "o" (comma-separated flags) on to {@code mount}. */
-    private DataLocation classifyLocalDriverVolume(String name, Map<String, String> declaredOptions) {
-        if (volumes == null) {
-            volumes = listVolumes.get();
-        }
+    private DataLocation classifyLocalDriverVolume(
+            String name, Map<String, String> declaredOptions, Map<String, InspectVolumeResponse> volumes) {
         // Docker ignores the declared options if the volume exists already.
-        Map<String, String> options = volumes.stream()
-                .filter(volume -> name.equals(volume.getName()))
-                .map(volume -> orEmpty(volume.getOptions()))
-                .findFirst()
-                .orElse(declaredOptions);
+        InspectVolumeResponse existing = volumes.get(name);
+        Map<String, String> options = existing == null ? declaredOptions : orEmpty(existing.getOptions());
         boolean isBindMount = text(options.get("o")).matches("(.*,)?r?bind(,.*)?");
         if (isBindMount) {
             return classifyBind(text(options.get("device")), /* readOnly= */ false);
@@ -206,7 +193,7 @@ final class MountClassifier {
         return switch (text(options.get("type"))) {
             case "tmpfs" -> DataLocation.NONE;
             // A volume without a file system type is a plain directory under Docker's data root.
-            case "" -> sharedIf(!volumes.isEmpty() && isInSharedDirectory(name, volumes.getFirst()));
+            case "" -> sharedIf(volumes.values().stream().limit(1).anyMatch(any -> isInSharedDirectory(name, any)));
             case String type -> sharedIf(MountTable.isSharedType(type));
         };
     }

@@ -12,7 +12,7 @@ import java.util.regex.Pattern;
  * Describes the container in which this process runs, as Docker reports it ({@code GET /containers/ID/json}).
  *
  * @param name the container's name, without the leading slash
- * @param image the ID of its image
+ * @param lacksImage whether its image is gone, so that {@link HostCommand} cannot create a container
  * @param swarmTask whether it belongs to a Swarm service
  * @param hostNetwork whether it shares the host's network namespace
  * @param hostProcesses whether it shares the host's PID namespace
@@ -20,7 +20,8 @@ import java.util.regex.Pattern;
  */
 public record OwnContainer(
         String name,
-        String image,
+        ContainerImage image,
+        boolean lacksImage,
         boolean swarmTask,
         boolean hostNetwork,
         boolean hostProcesses,
@@ -41,10 +42,12 @@ public record OwnContainer(
 
     /** Inspects this process's container. The reply is a 404 if the container cannot be identified. */
     public static ApiReply<OwnContainer> inspect(DockerConnection docker, Duration timeout) {
-        return findId().flatMap(id -> new DockerApi(docker, timeout).get("/containers/" + id + "/json", JsonNode.class))
+        DockerApi api = new DockerApi(docker, timeout);
+        return findId().flatMap(id -> api.get("/containers/" + id + "/json", JsonNode.class))
                 .map(json -> new OwnContainer(
                         json.path("Name").asText().replaceFirst("^/", ""),
-                        json.path("Image").asText(),
+                        ContainerImage.of(json),
+                        ContainerImage.of(json).isMissing(api),
                         json.at("/Config/Labels").has("com.docker.swarm.task.id"),
                         json.at("/NetworkSettings/Networks").has("host"),
                         json.at("/HostConfig/PidMode").asText().equals("host"),

@@ -107,8 +107,7 @@ final class SharedVolumes {
     private SharedVolumes() {}
 
     /** Returns the reports for this host, each with the last time at which it applied. */
-    static ApiReply<Map<SharedVolume, Instant>> find(DockerApi api, Instant now) {
-        MountClassifier mounts = MountClassifier.ofThisHost(api);
+    static ApiReply<Map<SharedVolume, Instant>> find(DockerApi api, MountClassifier mounts, Instant now) {
         return api.list(NEWEST_CONTAINERS, Container.class, container -> toListedContainer(container, mounts))
                 .map(containers -> {
                     Map<SharedVolume, Instant> reports = new HashMap<>();

@@ -37,6 +37,9 @@ import java.util.stream.Stream;
  * shows in the same network inspection, because Docker may announce such a task as a standalone container.
  */
 final class StandaloneContainers {
+    /** How Docker's error begins if Swarm has not allocated an address in time. */
+    static final String ATTACH_TIMEOUT = "attaching to network failed";
+
     /** The length of a Swarm network's ID. The IDs of local networks have 64 characters. */
     private static final int SWARM_ID_LENGTH = 25;
 
@@ -60,12 +63,13 @@ final class StandaloneContainers {
      * Inspects and converts all running containers and the newest stopped ones. Stopped containers are best effort,
      * because old hosts have thousands, and some are corrupt.
      */
-    static <T> ApiReply<List<T>> inspect(DockerApi api, Function<InspectContainerResponse, T> convert) {
-        return listIds(api, "/containers/json").flatMap(running -> inspectRunningAndStopped(api, running, convert));
+    static <M, T> ApiReply<List<T>> inspect(DockerApi api, Class<M> type, Function<M, T> convert) {
+        return listIds(api, "/containers/json")
+                .flatMap(running -> inspectRunningAndStopped(api, running, type, convert));
     }
 
-    private static <T> ApiReply<List<T>> inspectRunningAndStopped(
-            DockerApi api, Set<String> runningIds, Function<InspectContainerResponse, T> convert) {
+    private static <M, T> ApiReply<List<T>> inspectRunningAndStopped(
+            DockerApi api, Set<String> runningIds, Class<M> type, Function<M, T> convert) {
         Set<String> ids = new LinkedHashSet<>(runningIds);
         ApiReply<Set<String>> stopped = listIds(api, NEWEST_STOPPED);
         if (stopped instanceof ApiReply.Ok<Set<String>>(Set<String> stoppedIds)) {
@@ -73,8 +77,7 @@ final class StandaloneContainers {
         }
         List<T> containers = new ArrayList<>();
         for (String id : ids) {
-            ApiReply<T> reply = api.get("/containers/" + id + "/json", InspectContainerResponse.class)
-                    .map(convert);
+            ApiReply<T> reply = api.get("/containers/" + id + "/json", type).map(convert);
             if (reply instanceof ApiReply.Ok<T>(T container)) {
                 containers.add(container);
             } else if (!maySkip(reply, runningIds.contains(id))) {
@@ -102,8 +105,7 @@ final class StandaloneContainers {
     }
 
     /** Lists the keys of the local data that the running containers can write to. */
-    static ApiReply<Set<String>> listDataKeys(DockerApi api) {
-        MountClassifier mounts = MountClassifier.ofThisHost(api);
+    static ApiReply<Set<String>> listDataKeys(DockerApi api, MountClassifier mounts) {
         Set<String> keys = new HashSet<>();
         return api.forEach("/containers/json", Container.class, container -> {
                     if (isStandalone(container)) {
@@ -134,7 +136,7 @@ final class StandaloneContainers {
                 .toList();
     }
 
-    static Stream<Map.Entry<String, ContainerNetwork>> swarmNetworks(InspectContainerResponse container) {
+    private static Stream<Map.Entry<String, ContainerNetwork>> swarmNetworks(InspectContainerResponse container) {
         return swarmNetworks(Optional.ofNullable(container.getNetworkSettings()).map(NetworkSettings::getNetworks));
     }
 
@@ -142,7 +144,11 @@ final class StandaloneContainers {
             Optional<Map<String, ContainerNetwork>> networks) {
         return networks.orElse(Map.of()).entrySet().stream()
                 .filter(network -> network.getValue() != null
-                        && text(network.getValue().getNetworkID()).length() == SWARM_ID_LENGTH);
+                        && isSwarmNetwork(text(network.getValue().getNetworkID())));
+    }
+
+    static boolean isSwarmNetwork(String networkId) {
+        return networkId.length() == SWARM_ID_LENGTH;
     }
 
     /**
@@ -192,7 +198,7 @@ final class StandaloneContainers {
     static boolean hasAttachTimedOut(InspectContainerResponse container) {
         InspectContainerResponse.ContainerState state = state(container);
         return "exited".equals(state.getStatus())
-                && text(state.getError()).contains("attaching to network failed")
+                && text(state.getError()).contains(ATTACH_TIMEOUT)
                 && swarmNetworks(container).count() == 1;
     }
 

@@ -42,6 +42,61 @@ class DaemonInspectorTest {
         assertThat(String.join("; ", errors)).containsPattern(errorPattern);
     }
 
+    /** Only the files whose names end in "none" are missing. The running daemon uses the storage driver "plugin". */
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            # Docker | invalid setting    | daemon.json
+            29 | bip                      | {"bip": "172.30.0.1"}
+            29 | bip                      | {"bip": "172.30.1/24"}
+            29 | bip                      | {"bip": "172.30.0.0/16"}
+            29 | bip                      | {"bip": "172.30.0.255/24"}
+            29 | bip                      | {"bip": "172.30.0.1/33"}
+            29 | bip                      | {"bip": "fd00::1/64"}
+            29 | bip                      | {"bip": "172.30.0.1/24", "bridge": "docker0"}
+            29 |                          | {"bip": "172.30.1.0/16", "fixed-cidr": "172.31.0.0/24", "bridge": ""}
+            29 | fixed-cidr               | {"fixed-cidr": "172.30.0.0"}
+            29 | default-gateway          | {"bip": "172.30.0.1/24", "default-gateway": "172.31.0.1"}
+            29 | bridge                   | {"bridge": "br-none"}
+            29 |                          | {"bridge": "none", "iptables": false}
+            29 | icc                      | {"icc": false, "iptables": false}
+            20 | ipv6                     | {"ipv6": true}
+            29 |                          | {"ipv6": true}
+            20 | fixed-cidr-v6            | {"ipv6": true, "fixed-cidr-v6": "fd00::"}
+            20 | default-address-pools    | {"default-address-pools": [{"base": "172.30.0.0", "size": 24}]}
+            29 | default-address-pools    | {"default-address-pools": [{"base": "172.30.0.0/16", "size": 8}]}
+            29 | default-address-pools    | {"default-address-pools": [{"base": "172.30.0.0/16"}]}
+            29 |                          | {"default-address-pools": [{"Base": "fd00::/48", "Size": 64}]}
+            29 | default-runtime          | {"default-runtime": "nvidia"}
+            29 |                          | {"default-runtime": "nvidia", "runtimes": {"nvidia": {"path": "n"}}}
+            29 |                          | {"default-runtime": "crun"}
+            29 |                          | {"default-runtime": "io.containerd.runsc.v1"}
+            29 | runtimes                 | {"runtimes": {"runc": {"path": "runc"}}}
+            29 | native.cgroupdriver      | {"exec-opts": ["native.cgroupdriver=systemdd"]}
+            29 |                          | {"exec-opts": ["native.cgroupdriver=systemd"]}
+            29 | storage-driver           | {"storage-driver": "overlay3"}
+            29 | storage-driver           | {"storage-driver": "devicemapper"}
+            20 |                          | {"storage-driver": "devicemapper"}
+            29 |                          | {"storage-driver": "plugin"}
+            29 | metrics-addr             | {"metrics-addr": "127.0.0.1"}
+            20 | registry-mirrors         | {"registry-mirrors": ["mirror.example"]}
+            29 | insecure-registries      | {"insecure-registries": ["hub.example:5000/"]}
+            29 |                          | {"insecure-registries": ["http://hub.example:5000", "10.0.0.0/8", "hub"]}
+            29 | seccomp-profile          | {"seccomp-profile": "/none"}
+            29 |                          | {"seccomp-profile": "builtin", "tlscacert": "/none"}
+            20 | tlskey                   | {"tls": true, "tlscert": "/cert", "tlskey": "/none"}
+            """)
+    void detectsInvalidValues(int version, @Nullable String setting, String settings) throws IOException {
+        var daemon = new DaemonSettings.Daemon(
+                version,
+                Optional.of("--add-runtime crun=/usr/bin/crun"),
+                () -> Optional.of(DockerJson.JSON.createObjectNode().put("Driver", "plugin")),
+                path -> path.toString().endsWith("none"));
+
+        assertThat(DaemonSettings.findErrors(DockerJson.JSON.readTree(settings), daemon))
+                .map(error -> error.split(" ", 2)[0])
+                .isEqualTo(setting == null ? List.of() : List.of(setting));
+    }
+
     /** PREFIX abbreviates the words with which Docker begins each rejection. */
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """

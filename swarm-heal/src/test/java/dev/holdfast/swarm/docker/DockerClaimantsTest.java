@@ -62,4 +62,36 @@ class DockerClaimantsTest {
             docker.stop();
         }
     }
+
+    /** Docker keeps only 256 events, so the health checks of other containers soon displace a signal. */
+    @ParameterizedTest(name = "{0}")
+    @CsvSource(textBlock = """
+            # case,                       state,   started at,           the listed state
+            still stopping,               running, 2020-01-01T00:00:00Z, STOPPING
+            stopped,                      exited,  2020-01-01T00:00:00Z, ''
+            its start has been displaced, running, 2999-01-01T00:00:00Z, READY
+            """)
+    void remembersSignalThatDockerHasForgotten(String name, String state, String startedAt, String expected)
+            throws IOException {
+        String listing = """
+                [{"Id": "id", "Names": ["/proxy"], "State": "%s", "Labels": {"holdfast.address": "10.0.0.9"}}]""";
+        StubDockerServer docker = new StubDockerServer();
+        try {
+            DockerServiceGateway gateway = new DockerServiceGateway(docker.client());
+            docker.respond("/containers/json", 200, listing.formatted("running"));
+            docker.respond("/containers/id/json", 200, "{\"State\": {\"StartedAt\": \"" + startedAt + "\"}}");
+            docker.respond("/events", 200, """
+                    {"Action": "kill", "Actor": {"ID": "id", "Attributes": {"signal": "15"}}}""");
+            assertThat(gateway.listClaimants(List.of()).describe()).contains("STOPPING");
+
+            docker.respond("/containers/json", 200, listing.formatted(state));
+            docker.respond("/events", 200, "");
+            var reply = (ApiReply.Ok<List<Claimant>>) gateway.listClaimants(List.of());
+
+            assertThat(reply.value().stream().map(proxy -> proxy.state().name()).collect(Collectors.joining()))
+                    .isEqualTo(expected);
+        } finally {
+            docker.stop();
+        }
+    }
 }

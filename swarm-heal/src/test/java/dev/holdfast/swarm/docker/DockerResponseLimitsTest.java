@@ -96,7 +96,7 @@ class DockerResponseLimitsTest {
             exchange.getResponseBody().flush();
         });
         // Load the client's classes first, so that the short timeout does not expire before the response starts.
-        api.listTaskContainers();
+        listTaskContainers(api);
         api = new DockerApi(api.client(), Duration.ofSeconds(2));
         assertResponseTooLarge();
     }
@@ -130,7 +130,7 @@ class DockerResponseLimitsTest {
                 .collect(Collectors.joining());
         serve(200, """
                 [{"Labels":{%s"com.docker.swarm.task.id":"t1"},"Id":"c1"},{"Id":"c2"}]""".formatted(labels));
-        assertThat(api.listTaskContainers())
+        assertThat(listTaskContainers(api))
                 .isEqualTo(new ApiReply.Ok<>(
                         List.of(containerWithIds("c1", "t1"), containerWithIds("c2", /* taskId= */ ""))));
     }
@@ -157,7 +157,7 @@ class DockerResponseLimitsTest {
     @ValueSource(strings = {"[{}", "[{},", "[{\"Id\":\"c", "[null]", "{}", "[{\"Id\":{\"secret\":1}}]", "[secret]"})
     void rejectsMalformedListWithoutQuotingIt(String list) {
         serve(200, list);
-        assertThat(api.listTaskContainers().describe())
+        assertThat(listTaskContainers(api).describe())
                 .startsWith(ConnectionFault.NOT_UNDERSTOOD.label())
                 .doesNotContain("secret");
     }
@@ -170,7 +170,7 @@ class DockerResponseLimitsTest {
                     new DockerConnection(URI.create("unix://" + hangingDaemon.getLocalAddress())), Duration.ofHours(1));
             Map<Thread, SocketChannel> calls = new HashMap<>();
             for (int i = 0; i < 30; i++) {
-                Thread caller = Thread.ofVirtual().start(longTimeoutApi::listTaskContainers);
+                Thread caller = Thread.ofVirtual().start(() -> listTaskContainers(longTimeoutApi));
                 SocketChannel connection = hangingDaemon.accept();
                 calls.put(caller, connection);
             }
@@ -243,7 +243,7 @@ class DockerResponseLimitsTest {
     void readsHealthOfContainerFromItsStatus(String status, boolean ready) {
         serve(200, "[{\"Id\":\"c1\",\"Status\":\"" + status + "\"}]");
 
-        assertThat(api.listTaskContainers()
+        assertThat(listTaskContainers(api)
                         .map(containers -> containers.getFirst().ready()))
                 .isEqualTo(new ApiReply.Ok<>(ready));
     }
@@ -259,5 +259,9 @@ class DockerResponseLimitsTest {
                 DataLocation.NONE,
                 /* hasAnonymousVolume= */ false,
                 /* ready= */ true);
+    }
+
+    private static ApiReply<List<TaskContainer>> listTaskContainers(DockerApi api) {
+        return api.listTaskContainers(new LocalVolumes(api).newClassifier());
     }
 }

@@ -2,6 +2,7 @@ package dev.holdfast.swarm.docker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.github.dockerjava.api.command.InspectVolumeResponse;
 import com.github.dockerjava.api.command.ListVolumesResponse;
 import com.github.dockerjava.api.model.Container;
 import dev.holdfast.swarm.core.cluster.DataLocation;
@@ -9,6 +10,8 @@ import dev.holdfast.swarm.docker.DockerJson.ServiceModel;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -36,7 +39,9 @@ class MountClassifierTest {
         ListVolumesResponse volumes = DockerJson.JSON.readValue("""
                 {"Volumes":[{"Name":"plain","Mountpoint":"/docker/volumes/plain/_data","Options":null},
                             {"Name":"external","Options":{"type":"nfs"}}]}""", ListVolumesResponse.class);
-        return new MountClassifier(MountTable.parse(mountTable), volumes::getVolumes);
+        Map<String, InspectVolumeResponse> byName = new LinkedHashMap<>();
+        volumes.getVolumes().forEach(volume -> byName.put(volume.getName(), volume));
+        return new MountClassifier(MountTable.parse(mountTable), _ -> byName, (_, _) -> byName);
     }
 
     /** Classifies a service with this value of the label {@code holdfast.data} and a mount with these JSON fields. */

@@ -4,11 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import dev.holdfast.swarm.api.SwarmAdministration.JoinRequest;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.ForceRequest;
+import dev.holdfast.swarm.core.cluster.NetworkAttachment;
 import dev.holdfast.swarm.core.cluster.NodeAddresses;
 import dev.holdfast.swarm.core.cluster.NodeSetup;
 import dev.holdfast.swarm.core.cluster.Placements;
@@ -126,9 +128,10 @@ class RealDockerTest {
         }
     }
 
-    @Test
+    @ParameterizedTest
+    @ValueSource(strings = {"present", "replaced", "removed"})
     @Tag("soak")
-    void keepsAnonymousVolumesUntilRemovalCommandRuns() throws Exception {
+    void keepsAnonymousVolumesUntilRemovalCommandRuns(String image) throws Exception {
         try (DockerProcess daemon = DockerProcess.start(firstNamespace, directory.resolve("a"))) {
             DockerConnection client = new DockerConnection(daemon.uri());
             awaitState(daemon, new DockerSwarmGateway(client), SwarmState.INACTIVE);
@@ -144,6 +147,18 @@ class RealDockerTest {
                     "/busybox",
                     "sleep",
                     "999");
+            if (!image.equals("present")) {
+                // Only the containerd image store drops the image of a running container.
+                daemon.docker("kill", "task");
+                daemon.docker("rmi", "--force", daemon.docker("inspect", "--format={{.Image}}", "task"));
+            }
+            if (image.equals("replaced")) {
+                importBusyboxWithVolume(daemon, "box");
+            }
+            DockerApi api = new DockerApi(client, DockerApi.READ_TIMEOUT);
+            assertThat(api.get("/containers/task/json", JsonNode.class)
+                            .map(task -> ContainerImage.of(task).isMissing(api)))
+                    .isEqualTo(new ApiReply.Ok<>(image.equals("removed")));
 
             assertThat(new DockerServiceGateway(client).keepVolumes("task", "db"))
                     .isInstanceOf(ApiReply.Ok.class);
@@ -356,6 +371,43 @@ class RealDockerTest {
                             "--filter=event=restart",
                             "--format={{.Action}}"))
                     .isEqualTo(clearedInTime ? "" : "restart");
+        }
+    }
+
+    @Test
+    @Tag("soak")
+    void restoresFixedAddressAndDriverOptionsOrTakesAnotherAddressFromSwarm() throws Exception {
+        try (DockerProcess daemon = DockerProcess.start(firstNamespace, directory.resolve("a"))) {
+            DockerConnection client = new DockerConnection(daemon.uri());
+            DockerSwarmGateway gateway = new DockerSwarmGateway(client);
+            awaitState(daemon, gateway, SwarmState.INACTIVE);
+            importBusyboxWithVolume(daemon, "box");
+            daemon.docker("swarm", "init", "--advertise-addr=10.99.0.1");
+            daemon.docker("network", "create", "-d", "overlay", "--attachable", "--subnet=10.7.0.0/24", "net");
+            String run = "run -d --stop-signal=KILL --name=%s box /busybox sleep 999";
+            daemon.docker(run.formatted("fixed").split(" "));
+            daemon.docker("network connect --ip=10.7.0.99 --driver-opt=a=b --alias=front net fixed".split(" "));
+            daemon.docker(run.formatted("dynamic --network=net").split(" "));
+            var administration = new DockerSwarmAdministration(client, gateway);
+
+            List<NetworkAttachment> saved = ((ApiReply.Ok<NodeSetup>) administration.readNodeSetup())
+                    .value()
+                    .attachments();
+            assertThat(saved).flatMap(NetworkAttachment::fixedAddresses).containsExactly("10.7.0.99");
+            NetworkAttachment fixed = saved.getLast();
+            String[] endpoint = {"inspect", "--format={{json .NetworkSettings.Networks.net}}", "fixed"};
+
+            daemon.docker("network", "disconnect", "net", "fixed");
+            assertThat(administration.attach(fixed)).isInstanceOf(ApiReply.Ok.class);
+            assertThat(administration.attach(fixed)).isInstanceOf(ApiReply.Ok.class);
+            assertThat(daemon.docker(endpoint)).contains("\"IPAddress\":\"10.7.0.99\"", "{\"a\":\"b\"}", "front");
+
+            daemon.docker("network", "disconnect", "net", "fixed");
+            daemon.docker(run.formatted("rival --network=net --ip=10.7.0.99").split(" "));
+            assertThat(administration.attach(fixed)).isInstanceOf(ApiReply.Refused.class);
+            assertThat(administration.attach(fixed.withoutFixedAddresses())).isInstanceOf(ApiReply.Ok.class);
+            // Only an address from Swarm is recorded under IPAMConfig.
+            assertThat(daemon.docker(endpoint)).contains("\"IPv4Address\":\"10.7.0.", "{\"a\":\"b\"}");
         }
     }
 

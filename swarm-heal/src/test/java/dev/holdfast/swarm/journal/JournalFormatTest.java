@@ -66,7 +66,14 @@ class JournalFormatTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"emptiedServices, 0", "autoRemove, 0", "hasUnnamedVolumes, 2", "running, 2"})
+    @CsvSource({
+        "emptiedServices, 0",
+        "autoRemove, 0",
+        "ipv4Address, 0",
+        "settings, 0",
+        "hasUnnamedVolumes, 2",
+        "running, 2"
+    })
     void readsOperationsThatLackAKeyOnlyIfItIsOptional(String key, int unreadableLines) throws IOException {
         String golden =
                 new String(GoldenFiles.stateDirectory().read(Journal.FILE).orElseThrow(), StandardCharsets.UTF_8);

@@ -9,7 +9,7 @@ import dev.holdfast.swarm.core.cluster.OverlayNetwork;
 import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
-import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.finding.ForceFindings;
 import dev.holdfast.swarm.docker.DockerConnection;
 import dev.holdfast.swarm.docker.DockerServiceGateway;
 import dev.holdfast.swarm.docker.DockerWriteCheck;
@@ -81,12 +81,11 @@ record DockerSocketCheck(HoldfastConfig config, CheckResults results, Consumer<S
         ApiReply<DaemonInfo> reply = new DockerServiceGateway(docker).inspectDaemon();
         if (!(reply instanceof ApiReply.Ok<DaemonInfo>(DaemonInfo daemon))) {
             results.skip("Docker's configuration (" + reply.describe() + ")");
-        } else if (daemon.startErrors().isEmpty()) {
-            results.addCheck(List.of());
         } else {
-            results.addCheck(List.of(Finding.of(FindingCode.RECOVERY_BLOCKED, Reason.DOCKER_WOULD_NOT_START.label())
-                    .with("host", config.node())
-                    .with("startErrors", daemon.startErrors())));
+            results.addCheck(ForceFindings.checkDockerWouldStart(daemon).stream()
+                    .map(finding -> finding.with("host", config.node()))
+                    .toList());
+            results.supersede(ForceFindings.DOCKER_WOULD_NOT_START.asLocal(config.node()));
         }
     }
 

@@ -148,6 +148,11 @@ public record ContainerSetup(
                     .with("lacksRestartPolicy", true)
                     .with("container", container.name()));
         }
+        if (container.lacksImage()) {
+            findings.add(Finding.of(FindingCode.CONTAINER_LIMITED, "image")
+                    .with("host", host)
+                    .with("missingImage", container.image().name()));
+        }
         if (!isPersistent.test(stateDir)) {
             findings.add(Finding.of(FindingCode.CONTAINER_LIMITED, "state")
                     .with("host", host)

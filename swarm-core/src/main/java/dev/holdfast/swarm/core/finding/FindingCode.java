@@ -581,6 +581,13 @@ public enum FindingCode implements LabeledEnum {
             blocked: {runOn} cannot recover the Swarm automatically
             step if forceAdvice: {forceAdvice}   # on {runOn}
 
+            when lostAddresses:
+            title: The container {container} on {host} has lost its fixed IP address
+            detail: After {host} had rejoined the Swarm, Docker refused {lostAddresses|and} on the network {network}, so Holdfast reconnected the container with another address.
+            step: sudo docker node ls   # on a manager; an old entry for {host} holds the address until you remove it
+            step: sudo docker network disconnect {network} {container}   # on {host}
+            step: sudo docker network connect {options} {network} {container}   # on {host}
+
             when lacksJoinToken:
             step: sudo docker node ls   # on another manager; continue only if it shows a Leader, and this host is not Reachable
             step: sudo docker node demote {node}   # on that manager, if it is listed as Unreachable
@@ -1112,6 +1119,11 @@ public enum FindingCode implements LabeledEnum {
             title: Holdfast's container on {host} lacks --restart always
             detail: The container might not start again after Docker restarts, so you would have to restart Docker yourself during a recovery.
             step: sudo docker update --restart always {container}
+
+            when missingImage:
+            title: The image of Holdfast's container on {host} no longer exists
+            detail: Holdfast needs {missingImage} to restart Docker, so you would have to restart Docker yourself during a recovery.
+            step: Build or load the image again, and recreate the container from it.
 
             when stateDirectory:
             title: Holdfast's container on {host} lacks a volume for its state

@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.finding;
 
+import dev.holdfast.swarm.core.cluster.NetworkAttachment;
 import dev.holdfast.swarm.core.cluster.OwnNode;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.gate.Round;
@@ -7,6 +8,7 @@ import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.recovery.Recovery;
 import dev.holdfast.swarm.core.recovery.RecoveryProgress;
+import dev.holdfast.swarm.core.rejoin.LostAddresses;
 import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.World;
@@ -37,6 +39,9 @@ public final class Findings {
                 DataFindings::of,
                 _ -> ForceFindings.of(world, host),
                 _ -> ForceFindings.restartPending(world, host),
+                _ -> LostAddresses.find(world).stream()
+                        .map(Findings::lostAddress)
+                        .toList(),
                 QuarantineFindings::of);
         for (var check : checks) {
             try {
@@ -77,6 +82,18 @@ public final class Findings {
                         .with(
                                 "dockerWouldNotStart",
                                 Recovery.checkDockerWouldStart(world).isPresent()));
+    }
+
+    private static Finding lostAddress(NetworkAttachment attachment) {
+        List<String> options = new ArrayList<>();
+        attachment.ipv4Address().ifPresent(address -> options.add("--ip " + address));
+        attachment.ipv6Address().ifPresent(address -> options.add("--ip6 " + address));
+        attachment.aliases().forEach(alias -> options.add("--alias " + alias));
+        return Finding.of(FindingCode.REPAIR_BLOCKED, attachment.container() + "/" + attachment.network())
+                .with("lostAddresses", attachment.fixedAddresses())
+                .with("container", attachment.container())
+                .with("network", attachment.network())
+                .with("options", String.join(" ", options));
     }
 
     /** Reports a rule that keeps refusing its repair. */

@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.finding;
 
+import dev.holdfast.swarm.core.cluster.DaemonInfo;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.force.HealBlockers;
@@ -25,6 +26,10 @@ import java.util.Optional;
  * quorum, a new cluster that was forced without Holdfast, and a restart of Docker that is still due afterward.
  */
 public final class ForceFindings {
+    /** The result of {@link #checkDockerWouldStart}, without its causes. */
+    public static final Finding DOCKER_WOULD_NOT_START =
+            Finding.of(FindingCode.RECOVERY_BLOCKED, Reason.DOCKER_WOULD_NOT_START.label());
+
     /** How long a forced recovery by an operator or a script is reported. */
     private static final Duration MANUAL_FORCE_REPORT_PERIOD = Duration.ofDays(1);
 
@@ -36,6 +41,12 @@ public final class ForceFindings {
                 .map(repair -> brokenNodeFinding(repair, host, world))
                 .ifPresent(findings::add);
         findings.addAll(checkBlockers(world));
+        // A recovery that is waiting for the restart reports the same errors.
+        if (Recovery.of(world).isEmpty()) {
+            world.successfulResult(new Query.InspectDaemon())
+                    .flatMap(ForceFindings::checkDockerWouldStart)
+                    .ifPresent(findings::add);
+        }
         checkDiskSpace(world).ifPresent(findings::add);
         checkManualForce(world).ifPresent(findings::add);
         return findings;
@@ -71,6 +82,13 @@ public final class ForceFindings {
             checkSwarmFiles(world).ifPresent(findings::add);
         }
         return findings;
+    }
+
+    /** Warns of a configuration with which Docker would not start again. */
+    public static Optional<Finding> checkDockerWouldStart(DaemonInfo daemon) {
+        return Optional.of(daemon.startErrors())
+                .filter(errors -> !errors.isEmpty())
+                .map(errors -> DOCKER_WOULD_NOT_START.with("startErrors", errors));
     }
 
     /** Warns that a forced recovery would go ahead without the checks that depend on Docker's files. */

@@ -14,6 +14,7 @@ import dev.holdfast.swarm.core.plan.RequiredPolicy;
 import dev.holdfast.swarm.core.quarantine.Decision;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.recovery.Writers;
+import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.ActionHistory;
 import dev.holdfast.swarm.core.world.World;
 import java.net.InetAddress;
@@ -60,6 +61,15 @@ public record RejoinProcedure(World world, ActionHistory.Entry leaveEntry, Opera
     /** Attempts to copy the labels, or to reconnect a container. With their backoff, they outlast a leader election. */
     private static final int MAX_ATTEMPTS = 5;
 
+    /** The first attempts to reconnect a container ask for its fixed address. A refusal takes 20 seconds. */
+    private static final int MAX_FIXED_ADDRESS_ATTEMPTS = 2;
+
+    /**
+     * How long a container with a fixed address waits for {@link RemoveOldNodeRule}. Swarm releases the addresses of a
+     * node's containers only when it removes the node ({@code orphanNodeTasks} in SwarmKit).
+     */
+    private static final Duration OLD_NODE_REMOVAL_TIME = Duration.ofMinutes(2);
+
     /** Returns the rejoin that has begun and not ended, if there is one. */
     public static Optional<RejoinProcedure> findInProgress(World world) {
         ActionHistory.Entry leaveEntry =
@@ -105,9 +115,7 @@ public record RejoinProcedure(World world, ActionHistory.Entry leaveEntry, Opera
         }
         NetworkAttachment pending = findPendingAttachment().orElse(null);
         if (pending != null && (state == SwarmState.HAS_LEADER || state == SwarmState.WORKER)) {
-            return step(
-                    new Operation.Attach(pending),
-                    "docker network connect " + pending.network() + " " + pending.container());
+            return planAttach(pending, snapshot);
         }
 
         if (pending == null && hasJoined) {
@@ -134,13 +142,49 @@ public record RejoinProcedure(World world, ActionHistory.Entry leaveEntry, Opera
                 .orElse(formerId);
     }
 
-    /** Returns the next container to reconnect. The attempts are limited, because the container may be gone by now. */
+    /**
+     * Returns the next container to reconnect. The attempts are limited, because the container may be gone by now.
+     * Containers with a fixed address come last, because they may have to wait.
+     */
     private Optional<NetworkAttachment> findPendingAttachment() {
         return leave.setup().attachments().stream()
-                .filter(attachment -> !isDone(completedAttempts(Action.ATTACH)
-                        .filter(entry -> entry.operation().hasSameTarget(new Operation.Attach(attachment)))
-                        .toList()))
-                .findFirst();
+                .filter(attachment -> !isDone(attemptsToAttach(attachment)))
+                .min(Comparator.comparing(
+                        attachment -> !attachment.fixedAddresses().isEmpty()));
+    }
+
+    private List<ActionHistory.Entry> attemptsToAttach(NetworkAttachment attachment) {
+        return completedAttempts(Action.ATTACH)
+                .filter(entry -> entry.operation().hasSameTarget(new Operation.Attach(attachment)))
+                .toList();
+    }
+
+    private Plan planAttach(NetworkAttachment saved, SwarmSnapshot snapshot) {
+        Timestamp giveUpAt =
+                steps.lastExecuted(Action.JOIN).orElse(leaveEntry).endedAt().plus(OLD_NODE_REMOVAL_TIME);
+        // A worker cannot list the nodes.
+        boolean oldNodeMayExist =
+                !world.hasLeader() || snapshot.node(findLabelSource(snapshot)).isPresent();
+        boolean mustLeaveAgain = world.quarantine()
+                .decision()
+                .filter(decision ->
+                        snapshot.nodeId().filter(decision.leavers()::contains).isPresent())
+                .isPresent();
+        if (!saved.fixedAddresses().isEmpty()
+                && oldNodeMayExist
+                && !mustLeaveAgain
+                && world.now().isBefore(giveUpAt)) {
+            return new Plan.Wait(
+                    Reason.REJOINING,
+                    "the old node entry still holds the IP address of " + saved.container(),
+                    giveUpAt);
+        }
+        // Another address is better than none, because the container's name resolves again.
+        NetworkAttachment attachment =
+                attemptsToAttach(saved).size() < MAX_FIXED_ADDRESS_ATTEMPTS ? saved : saved.withoutFixedAddresses();
+        return step(
+                new Operation.Attach(attachment),
+                "docker network connect " + saved.network() + " " + saved.container());
     }
 
     /**

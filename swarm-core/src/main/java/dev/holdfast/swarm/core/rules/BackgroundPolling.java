@@ -6,6 +6,7 @@ import dev.holdfast.swarm.core.force.ForceEvidence;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.quarantine.Quarantine;
 import dev.holdfast.swarm.core.recovery.NodeHolds;
+import dev.holdfast.swarm.core.rejoin.LostAddresses;
 import dev.holdfast.swarm.core.rejoin.RejoinProcedure;
 import dev.holdfast.swarm.core.services.ServiceCheckSchedule;
 import dev.holdfast.swarm.core.time.Timed;
@@ -39,6 +40,9 @@ public final class BackgroundPolling {
      * between two other hosts causes no Docker event on this host.
      */
     private static final Duration SLOW_INTERVAL = Duration.ofSeconds(15);
+
+    /** Interval for checking Docker's configuration, because no event announces an edit. */
+    private static final Duration SETTINGS_INTERVAL = Duration.ofSeconds(30);
 
     /** Interval for data that rarely changes, or whose changes Docker announces with events. */
     private static final Duration IDLE_INTERVAL = Duration.ofMinutes(1);
@@ -77,7 +81,10 @@ public final class BackgroundPolling {
         }
         if (Outcomes.isUnknown(Action.RESTART_DOCKER, world) || Outcomes.isUnknown(Action.FORCE, world)) {
             requests.add(new PollRequest(new Query.InspectDaemon(), FAST_INTERVAL));
+        } else if (world.hasLeader() || world.docker().is(SwarmState.WORKER)) {
+            requests.add(new PollRequest(new Query.InspectDaemon(), SETTINGS_INTERVAL));
         }
+        LostAddresses.pollRequest(world).ifPresent(requests::add);
         RaftFlush.pollRequest(world).ifPresent(requests::add);
         requests.addAll(NodeHolds.pollRequests(world));
         requests.addAll(ServiceCheckSchedule.pollRequests(world));

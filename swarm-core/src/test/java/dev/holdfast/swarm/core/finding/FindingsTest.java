@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.holdfast.swarm.core.NodeBuilder;
 import dev.holdfast.swarm.core.WorldBuilder;
 import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.DaemonInfo;
 import dev.holdfast.swarm.core.cluster.NodeState;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmState;
@@ -17,6 +18,7 @@ import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.world.Query;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -68,5 +70,18 @@ class FindingsTest {
                 .filteredOn(code -> code != FindingCode.NO_FAULT_TOLERANCE)
                 .startsWith(expected)
                 .containsOnly(expected, FindingCode.CHECK_PENDING);
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"HAS_LEADER", "WORKER"})
+    void reportsConfigurationWithWhichDockerWouldNotStart(SwarmState state) {
+        DaemonInfo daemon = new DaemonInfo(Optional.empty(), List.of("bip is invalid"), Optional.empty());
+        Round round = new WorldBuilder()
+                .withDocker(state)
+                .stub(new Query.InspectDaemon(), new ApiReply.Ok<>(daemon))
+                .runSeconds(GRACE_PERIOD_SECONDS)
+                .runRound();
+
+        assertThat(Findings.of(round, HOST)).extracting(Finding::title).contains("Docker on a would not start again");
     }
 }

@@ -23,6 +23,7 @@ import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.HealConfig.RejoinMode;
 import dev.holdfast.swarm.core.config.RecoveryPolicy;
+import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.Findings;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerReply.NodeStatus;
@@ -35,6 +36,7 @@ import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.quarantine.Baseline;
 import dev.holdfast.swarm.core.quarantine.Quarantine;
 import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.rejoin.LostAddresses;
 import dev.holdfast.swarm.core.world.ActionHistory;
 import dev.holdfast.swarm.core.world.DockerState;
 import dev.holdfast.swarm.core.world.Observation;
@@ -666,6 +668,64 @@ class RejoinRuleTest {
         // The procedure is over, so a later leave must have been an operator's decision.
         setDockerStateWithoutNodeId(SwarmState.INACTIVE);
         assertThat(decideAfterSeconds(WELL_PAST_GRACE)).isEqualTo(Decision.STAY_OUT_ON_PURPOSE);
+    }
+
+    @Test
+    void restoresFixedAddressOnceOldNodeHasReleasedIt() {
+        NetworkAttachment fixed = rejoinWithFixedAddress();
+        assertThat(builder.runSeconds(60).plan(Rules.REJOIN)).isInstanceOf(Plan.Wait.class);
+
+        builder.withDocker(new SnapshotBuilder(SwarmState.HAS_LEADER)
+                .nodeId("m9")
+                .nodes(List.of(leader(2)))
+                .build());
+
+        assertThat(attach(Result.SUCCESS)).isEqualTo(fixed);
+        execute(Decision.END_REJOIN, Result.SUCCESS);
+        assertThat(LostAddresses.pollRequest(builder.world())).isEmpty();
+    }
+
+    @Test
+    void reconnectsWithoutRefusedAddressAndReportsThatUntilItIsRestored() {
+        NetworkAttachment fixed = rejoinWithFixedAddress();
+        builder.runSeconds(120);
+        assertThat(attach(Result.FAILURE)).isEqualTo(fixed);
+        assertThat(attach(Result.FAILURE)).isEqualTo(fixed);
+        assertThat(attach(Result.SUCCESS)).isEqualTo(fixed.withoutFixedAddresses());
+        execute(Decision.END_REJOIN, Result.SUCCESS);
+
+        stubAttachment(fixed.withoutFixedAddresses());
+        assertThat(Findings.of(builder.runSeconds(30).runRound(), "a"))
+                .extracting(Finding::title)
+                .contains("The container proxy on a has lost its fixed IP address");
+        stubAttachment(fixed);
+        assertThat(LostAddresses.find(builder.runSeconds(31).world())).isEmpty();
+    }
+
+    /** Rejoins up to the reconnection of the container. The Swarm still lists the old node m1. */
+    private NetworkAttachment rejoinWithFixedAddress() {
+        NetworkAttachment fixed = new NetworkAttachment(
+                "proxy", "web", List.of("front"), Optional.of("10.7.0.9"), Optional.empty(), Optional.of("{}"));
+        stubAttachment(fixed);
+        leaveSwarm(Result.SUCCESS);
+        executeJoin(Result.SUCCESS);
+        builder.withDocker(new SnapshotBuilder(SwarmState.HAS_LEADER)
+                .nodeId("m9")
+                .nodes(List.of(new NodeBuilder(1).build(), leader(2)))
+                .build());
+        execute(Decision.COPY_LABELS, Result.SUCCESS);
+        return fixed;
+    }
+
+    private void stubAttachment(NetworkAttachment attachment) {
+        builder.stub(
+                new Query.GetNodeSetup(),
+                new ApiReply.Ok<>(new NodeSetup(NodeAddresses.DEFAULTS, List.of(attachment))));
+    }
+
+    private NetworkAttachment attach(Result result) {
+        builder.runSeconds(5);
+        return ((Operation.Attach) execute(Decision.ATTACH_PROXY_CONTAINER, result)).attachment();
     }
 
     @Test
