@@ -1,7 +1,5 @@
 package dev.holdfast.agent;
 
-import dev.holdfast.swarm.host.StateDirectory;
-import dev.holdfast.agent.runtime.StateMigration;
 import static dev.holdfast.agent.failover.vrrp.VrrpEngineApi.await;
 
 import dev.holdfast.agent.api.control.ControlServer;
@@ -17,10 +15,12 @@ import dev.holdfast.agent.runtime.ActiveConfig;
 import dev.holdfast.agent.runtime.ConfigSupplier;
 import dev.holdfast.agent.runtime.ReloadResult;
 import dev.holdfast.agent.runtime.StartupException;
+import dev.holdfast.agent.runtime.StateMigration;
 import dev.holdfast.config.AlertsConfig;
 import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.config.loader.LoadedConfig;
 import dev.holdfast.config.report.ConfigException;
+import dev.holdfast.swarm.host.StateDirectory;
 import dev.holdfast.vrrp.engine.status.EngineException;
 import dev.holdfast.vrrp.engine.status.EngineListener;
 import java.io.Closeable;

@@ -1,6 +1,5 @@
 package dev.holdfast.lab;
 
-import org.junit.jupiter.api.Test;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -14,8 +13,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.api.Test;
 
 /**
  * Upgrades a running cluster from the package of an earlier release, one host at a time. {@code ./dev soak release}
@@ -76,7 +74,9 @@ class UpgradeTest {
             Await.until("the new agent on " + host.host(), LIMIT, () -> isConnected(host));
             SwarmTrial.pass(Duration.ofSeconds(20));
             for (Debian each : hosts) {
-                assertThat(settingsOf(each)).as("after the upgrade of %s", host.host()).isEqualTo(settings);
+                assertThat(settingsOf(each))
+                        .as("after the upgrade of %s", host.host())
+                        .isEqualTo(settings);
             }
             assertThat(lab.ownersOf(Router.VIP)).hasSize(1);
             assertThat(on(host, "journalctl --unit holdfast")).doesNotContain("cannot read saved state");
@@ -90,8 +90,11 @@ class UpgradeTest {
         assertThat(countAlerts(AlertReceiver.Message::firing)).isZero();
         assertThat(countAlerts(AlertReceiver.Message::resolved)).isZero();
         assertThat(historyOf(first)).containsAll(history);
-        assertThat(hosts).zipSatisfy(journals, (host, old) -> assertThat(operationsOf(host)).startsWith(old));
-        assertThat(manager.get("/services/db").at("/Spec/TaskTemplate/Placement")).isEqualTo(placement);
+        assertThat(hosts)
+                .zipSatisfy(
+                        journals, (host, old) -> assertThat(operationsOf(host)).startsWith(old));
+        assertThat(manager.get("/services/db").at("/Spec/TaskTemplate/Placement"))
+                .isEqualTo(placement);
         manager.docker("node", "update", "--label-add=ssd=yes", "m1");
         Await.until("the old alert to be resolved", LIMIT, () -> countAlerts(AlertReceiver.Message::resolved) > 0);
         System.out.println("Notifications since the upgrade from " + release + " began: "
@@ -128,7 +131,10 @@ class UpgradeTest {
                     hosts.size() == 1
                             ? "holdfast init --yes --vip " + Router.VIP
                             : "echo %s | holdfast join --token-file - %s"
-                                    .formatted(on(hosts.getFirst(), "holdfast token").strip(), Router.VIP));
+                                    .formatted(
+                                            on(hosts.getFirst(), "holdfast token")
+                                                    .strip(),
+                                            Router.VIP));
             on(host, "systemctl start holdfast");
             swarm.lab().awaitSoleOwner(hosts.getFirst().host(), Router.VIP, LIMIT);
         }
@@ -141,7 +147,10 @@ class UpgradeTest {
 
     /** Retries, because the command gives an agent that has just started only five seconds. */
     private static void set(Debian host, String key, String value) {
-        Await.until("the " + key + " to be set", LIMIT, () -> host.run("holdfast", "set", key, value).ok());
+        Await.until(
+                "the " + key + " to be set",
+                LIMIT,
+                () -> host.run("holdfast", "set", key, value).ok());
     }
 
     /** Makes the agents pause and activate a node, which fills a journal. */
@@ -154,7 +163,10 @@ class UpgradeTest {
         manager.docker("service", "update", "--detach", "--constraint-rm=node.hostname==m3", "db");
         Await.until("db to be pinned", LIMIT, () -> {
             var _ = hosts.getFirst().run("holdfast", "pin", "--all", "--yes");
-            return manager.get("/services/db").at("/Spec/TaskTemplate/Placement").toString().contains("m3");
+            return manager.get("/services/db")
+                    .at("/Spec/TaskTemplate/Placement")
+                    .toString()
+                    .contains("m3");
         });
         home.stop();
         awaitAvailability(manager, "pause");
@@ -174,7 +186,8 @@ class UpgradeTest {
     private void assertDamagedFilesNeverLoosenPolicy(String settings) {
         hosts.forEach(host -> on(host, "systemctl stop holdfast"));
         Debian first = hosts.getFirst();
-        List<String> files = new ArrayList<>(on(first, "cp -a " + STATE + " /intact && ls /intact").lines().toList());
+        List<String> files = new ArrayList<>(
+                on(first, "cp -a " + STATE + " /intact && ls /intact").lines().toList());
         assertThat(files).contains("members", "memory.json", "join-tokens", "format", "history.jsonl");
         files.add("*");
         for (String file : files) {
@@ -226,7 +239,8 @@ class UpgradeTest {
 
     /** Returns when each event happened, because its wording may differ between versions. */
     private static List<String> historyOf(Debian host) {
-        return List.of(on(host, "holdfast history --json | grep '\"\\(at\\|time\\)\"' | tr -d ,").split("\n", -1));
+        return List.of(on(host, "holdfast history --json | grep '\"\\(at\\|time\\)\"' | tr -d ,")
+                .split("\n", -1));
     }
 
     private static String operationsOf(Debian host) {
@@ -236,7 +250,8 @@ class UpgradeTest {
     /** Uses apt, which refuses a version that does not sort above the installed one. */
     private static String install(Debian host, Path deb) throws IOException {
         Files.copy(
-                deb, host.host().directory().resolve("debian/upper").resolve(deb.getFileName()),
+                deb,
+                host.host().directory().resolve("debian/upper").resolve(deb.getFileName()),
                 StandardCopyOption.REPLACE_EXISTING);
         return on(host, "apt-get install -y /" + deb.getFileName() + " 2>&1");
     }

@@ -1,7 +1,5 @@
 package dev.holdfast.agent.cluster;
 
-import dev.holdfast.swarm.core.config.RecoveryPolicy;
-import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.agent.cluster.peers.ClusterIdentity;
 import dev.holdfast.agent.cluster.peers.Membership;
 import dev.holdfast.agent.runtime.ControlException;
@@ -9,6 +7,8 @@ import dev.holdfast.agent.runtime.text.HostCommands;
 import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.config.loader.EffectiveSettings;
 import dev.holdfast.peer.ClusterSecret;
+import dev.holdfast.swarm.core.config.RecoveryPolicy;
+import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.peer.MemberList;
 import dev.holdfast.swarm.core.peer.SettingKey;
 import dev.holdfast.swarm.host.StateDirectory;

@@ -282,7 +282,8 @@ public final class Journal {
     private String readText() throws IOException {
         StringBuilder text = new StringBuilder();
         for (String file : List.of(ROTATED_FILE, FILE)) {
-            text.append(new String(stateDirectory.readTail(file), StandardCharsets.UTF_8)).append('\n');
+            text.append(new String(stateDirectory.readTail(file), StandardCharsets.UTF_8))
+                    .append('\n');
         }
         return text.toString();
     }

@@ -1,11 +1,10 @@
 package dev.holdfast.agent.cluster.peers;
 
-import dev.holdfast.swarm.core.finding.Finding;
-import java.io.IOException;
 import dev.holdfast.agent.runtime.ControlException;
 import dev.holdfast.config.HoldfastConfig.PeersConfig;
 import dev.holdfast.peer.PeerRefusal;
 import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.peer.ClusterSetting;
 import dev.holdfast.swarm.core.peer.Member;
 import dev.holdfast.swarm.core.peer.MemberList;
@@ -13,6 +12,7 @@ import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.peer.SettingKey;
 import dev.holdfast.swarm.host.StateDirectory;
+import java.io.IOException;
 import java.net.InetAddress;
 import java.util.Collections;
 import java.util.Comparator;

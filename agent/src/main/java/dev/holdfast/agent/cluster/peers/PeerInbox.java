@@ -1,6 +1,5 @@
 package dev.holdfast.agent.cluster.peers;
 
-import java.util.Optional;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.peer.PeerLimits;
 import dev.holdfast.peer.PeerRefusal;
@@ -13,6 +12,7 @@ import dev.holdfast.swarm.core.peer.MemberList;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import java.nio.charset.StandardCharsets;
+import java.util.Optional;
 import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

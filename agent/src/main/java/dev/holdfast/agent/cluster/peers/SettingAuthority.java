@@ -100,7 +100,9 @@ public record SettingAuthority(Role role, Optional<JoinTokens> tokens, List<Stri
                 || role == Role.AUTOLOCKED_MANAGER
                 || offered.settings().stream()
                         .filter(setting -> setting.key().isManagerOnly())
-                        .allMatch(setting -> tokens.isPresent() && accepts(setting) && merged.setting(setting.key()).isPresent());
+                        .allMatch(setting -> tokens.isPresent()
+                                && accepts(setting)
+                                && merged.setting(setting.key()).isPresent());
     }
 
     /** Returns whether this host may use a setting that came from another host. */

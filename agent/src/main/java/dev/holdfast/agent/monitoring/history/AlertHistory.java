@@ -1,7 +1,7 @@
 package dev.holdfast.agent.monitoring.history;
 
-import dev.holdfast.agent.monitoring.problems.Problem;
 import dev.holdfast.agent.monitoring.history.DeliveryReceipt.Alert;
+import dev.holdfast.agent.monitoring.problems.Problem;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;

@@ -44,7 +44,8 @@ final class EventLogFile {
     List<LogEntry> load() {
         try {
             byte[] tail = stateFiles.readTail(NAME);
-            List<String> lines = new String(tail, StandardCharsets.UTF_8).lines().toList();
+            List<String> lines =
+                    new String(tail, StandardCharsets.UTF_8).lines().toList();
             // A file that was too large to be read completely is compacted by the next save.
             lineCount = tail.length < stateFiles.size(NAME) ? MAX_LINES + 1 : lines.size();
             saved = lines.stream()

@@ -1,6 +1,5 @@
 package dev.holdfast.agent.monitoring.views;
 
-import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.agent.cluster.ClusterSettings;
 import dev.holdfast.agent.cluster.Maintenance;
 import dev.holdfast.agent.cluster.PeerChannelWiring;
@@ -19,6 +18,7 @@ import dev.holdfast.agent.monitoring.status.PlannedWork;
 import dev.holdfast.agent.runtime.ActiveConfig;
 import dev.holdfast.agent.runtime.log.LogSetup;
 import dev.holdfast.agent.runtime.schedule.Scheduler;
+import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.host.HealClock;
 import dev.holdfast.vrrp.engine.status.EngineException;
 import dev.holdfast.vrrp.engine.status.InstanceStatus;
@@ -81,7 +81,8 @@ public record AgentSnapshots(
 
     private AgentSnapshot.Configuration configuration() {
         List<Finding> findings = new ArrayList<>(container.findings());
-        settings.findProblem().ifPresent(problem -> findings.add(problem.asLocal(config.get().node())));
+        settings.findProblem()
+                .ifPresent(problem -> findings.add(problem.asLocal(config.get().node())));
         return new AgentSnapshot.Configuration(
                 config.file().toString(), config.warnings(), config.errorLocation(), findings);
     }

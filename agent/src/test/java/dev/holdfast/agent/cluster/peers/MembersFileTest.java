@@ -1,15 +1,15 @@
 package dev.holdfast.agent.cluster.peers;
 
-import dev.holdfast.swarm.core.cluster.Secret;
-import dev.holdfast.swarm.api.JoinTokens;
-import dev.holdfast.peer.ClusterSecret;
-import dev.holdfast.agent.runtime.ControlException;
 import static dev.holdfast.swarm.core.peer.SettingKey.POLICY;
 import static dev.holdfast.swarm.core.peer.SettingKey.WITNESSES;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.holdfast.agent.cluster.peers.SettingAuthority.Role;
+import dev.holdfast.agent.runtime.ControlException;
+import dev.holdfast.peer.ClusterSecret;
+import dev.holdfast.swarm.api.JoinTokens;
+import dev.holdfast.swarm.core.cluster.Secret;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.peer.ClusterSetting;
 import dev.holdfast.swarm.core.peer.MemberList;

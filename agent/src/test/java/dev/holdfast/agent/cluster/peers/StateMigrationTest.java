@@ -1,24 +1,21 @@
 package dev.holdfast.agent.cluster.peers;
 
-import dev.holdfast.swarm.core.peer.SettingKey;
-import dev.holdfast.swarm.host.HealClock;
-import dev.holdfast.agent.runtime.StateMigration;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.agent.runtime.StateMigration;
 import dev.holdfast.swarm.core.peer.ClusterSetting;
+import dev.holdfast.swarm.core.peer.SettingKey;
 import dev.holdfast.swarm.core.world.PersistentState;
+import dev.holdfast.swarm.host.HealClock;
 import dev.holdfast.swarm.host.StateDirectory;
 import dev.holdfast.swarm.host.StateFormat;
 import dev.holdfast.swarm.journal.Journal;
 import dev.holdfast.swarm.loop.Reconciler;
 import dev.holdfast.swarm.sense.SavedJoinTokens;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -35,7 +32,8 @@ class StateMigrationTest {
     private Path path;
 
     private StateDirectory copy(String release) throws IOException {
-        for (Map.Entry<String, String> file : readAll(Path.of("src/test/resources/state", release)).entrySet()) {
+        for (Map.Entry<String, String> file :
+                readAll(Path.of("src/test/resources/state", release)).entrySet()) {
             Files.writeString(path.resolve(file.getKey()), file.getValue());
         }
         return StateDirectory.in(path);
@@ -61,7 +59,9 @@ class StateMigrationTest {
         assertThat(StateFormat.of(directory)).isEqualTo(StateFormat.CURRENT);
         MembersFile.Content members = new MembersFile(() -> directory).load();
         assertThat(members.list().members()).hasSize(3);
-        assertThat(members.trusted().settings()).map(ClusterSetting::key).containsExactly(SettingKey.POLICY, SettingKey.WITNESSES);
+        assertThat(members.trusted().settings())
+                .map(ClusterSetting::key)
+                .containsExactly(SettingKey.POLICY, SettingKey.WITNESSES);
         assertThat(SavedJoinTokens.load(directory)).isPresent();
         assertThat(members.list().settings())
                 .map(ClusterSetting::value)
@@ -70,7 +70,9 @@ class StateMigrationTest {
                 .load(Reconciler.PERSISTENT_STATE_FILE, PersistentState.class)
                 .orElseThrow();
         assertThat(memory.knownManagers().managers()).hasSize(3);
-        assertThat(memory.taskMap().dataNodesOf(memory.taskMap().findService("db").orElseThrow()).current())
+        assertThat(memory.taskMap()
+                        .dataNodesOf(memory.taskMap().findService("db").orElseThrow())
+                        .current())
                 .containsExactly("m3");
         assertThat(countOperations(directory))
                 .isPositive()
@@ -84,7 +86,8 @@ class StateMigrationTest {
     }
 
     private static long countOperations(StateDirectory directory) {
-        return new Journal(directory, HealClock.system(), _ -> {}).load().entries().stream().filter(entry -> entry.wasExecuted()).count();
+        return new Journal(directory, HealClock.system(), _ -> {})
+                .load().entries().stream().filter(entry -> entry.wasExecuted()).count();
     }
 
     @Test
@@ -107,7 +110,8 @@ class StateMigrationTest {
         StateMigration.run(directory);
         new Journal(directory, HealClock.system(), _ -> {}).checkStorage();
 
-        assertThat(directory.trySave(Reconciler.PERSISTENT_STATE_FILE, PersistentState.INITIAL)).isFalse();
+        assertThat(directory.trySave(Reconciler.PERSISTENT_STATE_FILE, PersistentState.INITIAL))
+                .isFalse();
         assertThat(readAll(path)).isEqualTo(before);
     }
 }

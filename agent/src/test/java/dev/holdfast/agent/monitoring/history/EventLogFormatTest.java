@@ -1,7 +1,5 @@
 package dev.holdfast.agent.monitoring.history;
 
-import org.junit.jupiter.params.provider.ValueSource;
-import org.junit.jupiter.params.ParameterizedTest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.agent.monitoring.status.GoldenFile;
@@ -19,6 +17,8 @@ import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Freezes the event log's file and its synchronization message with {@link GoldenFile}s, because an upgraded agent
@@ -120,7 +120,8 @@ class EventLogFormatTest {
         List<LogEntry> entries = new EventLogFile(directory).load();
 
         assertThat(entries).hasSameSizeAs(Files.readAllLines(directory.resolve(EventLogFile.NAME)));
-        assertThat(AlertHistory.of(Timeline.of(entries), "alerts.url", TIME.toEpochMilli()).open())
+        assertThat(AlertHistory.of(Timeline.of(entries), "alerts.url", TIME.toEpochMilli())
+                        .open())
                 .anyMatch(alert -> alert.key().endsWith("/broken"));
     }
 
@@ -145,7 +146,9 @@ class EventLogFormatTest {
         List<LogEntry> entries = new ArrayList<>();
         append(entries, LocalEvent.delivered("alerts.url", new DeliveryReceipt(List.of(alert), List.of(), List.of())));
 
-        assertThat(AlertHistory.of(Timeline.of(entries), "alerts.url", TIME.toEpochMilli()).open()).isEmpty();
+        assertThat(AlertHistory.of(Timeline.of(entries), "alerts.url", TIME.toEpochMilli())
+                        .open())
+                .isEmpty();
     }
 
     private static void append(List<LogEntry> entries, LocalEvent event) {

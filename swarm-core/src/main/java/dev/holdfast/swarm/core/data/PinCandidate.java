@@ -1,7 +1,7 @@
 package dev.holdfast.swarm.core.data;
 
-import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.cluster.SwarmService;
+import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.reason.LabeledEnum;
 import dev.holdfast.swarm.core.world.DataNodes;
 import dev.holdfast.swarm.core.world.TaskMap;
@@ -116,7 +116,8 @@ public record PinCandidate(
 
     /** Looks the service up in the workload, because the task map keeps neither all ports nor the claim to a VIP. */
     public static boolean isEntryPoint(String serviceId, Workload workload) {
-        return workload.services().stream().anyMatch(service -> service.id().equals(serviceId) && isEntryPoint(service));
+        return workload.services().stream()
+                .anyMatch(service -> service.id().equals(serviceId) && isEntryPoint(service));
     }
 
     /** Returns whether the service publishes a DNS or web port, or claims a VIP. */

@@ -98,7 +98,8 @@ public sealed interface PeerRequest {
      *     leaked
      * @param hasLostSettings whether the sender's saved list was damaged, so that this one may lack settings
      */
-    record Members(MemberList members, Set<String> tokenIds, Optional<Boolean> hasLostSettings) implements PeerRequest {}
+    record Members(MemberList members, Set<String> tokenIds, Optional<Boolean> hasLostSettings)
+            implements PeerRequest {}
 
     /** Requests the configuration for a new host. The reply is {@link PeerReply.Settings}. */
     record Settings() implements PeerRequest {}

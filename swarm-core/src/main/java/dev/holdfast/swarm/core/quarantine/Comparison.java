@@ -1,7 +1,7 @@
 package dev.holdfast.swarm.core.quarantine;
 
-import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.LogPosition;
+import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmContents;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -96,7 +96,9 @@ record Comparison(ManagerReport rival, Verdict verdict, List<String> differences
                 .map(Manager::name);
         return Stream.concat(
                 forcer,
-                fork.managers().stream().filter(manager -> !old.hasMember(manager)).map(OldManager::host));
+                fork.managers().stream()
+                        .filter(manager -> !old.hasMember(manager))
+                        .map(OldManager::host));
     }
 
     /** Returns the rival's forks that have left a manager of this side behind. */

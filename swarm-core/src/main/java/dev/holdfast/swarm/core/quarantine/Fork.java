@@ -1,7 +1,7 @@
 package dev.holdfast.swarm.core.quarantine;
 
-import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.LogPosition;
+import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmContents;
 import dev.holdfast.swarm.core.quarantine.OldManager.Status;
 import java.util.List;

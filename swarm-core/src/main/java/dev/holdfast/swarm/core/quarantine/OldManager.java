@@ -1,7 +1,7 @@
 package dev.holdfast.swarm.core.quarantine;
 
-import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.cluster.Manager;
 import java.util.Set;
 
 /**

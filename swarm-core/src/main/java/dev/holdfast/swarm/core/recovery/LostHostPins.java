@@ -51,7 +51,8 @@ final class LostHostPins {
                 .map(pin -> homes.redirect(pin, world))
                 .filter(pin -> !risk.spec().isDataAbandonedOn(pin.host()))
                 .filter(pin -> homes.isWaitingFor(pin, world)
-                        || (hasLostHost(risk, pin.host(), workload, world) && !PinCandidate.isEntryPoint(risk.spec().id(), workload)));
+                        || (hasLostHost(risk, pin.host(), workload, world)
+                                && !PinCandidate.isEntryPoint(risk.spec().id(), workload)));
     }
 
     private static boolean hasLostHost(DataRisk risk, String host, Workload workload, World world) {

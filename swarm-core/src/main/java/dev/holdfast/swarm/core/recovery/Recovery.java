@@ -122,8 +122,9 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
     /** An attempt to leave counts until its rejoin has ended with the node still under its old ID. */
     private boolean mayHaveLeft() {
         return steps.lastExecuted(Action.LEAVE)
-                .filter(leave -> steps.after(leave).lastExecuted(Action.END_REJOIN).isEmpty()
-                        || !force.nodeId().equals(world.nodeId()))
+                .filter(leave ->
+                        steps.after(leave).lastExecuted(Action.END_REJOIN).isEmpty()
+                                || !force.nodeId().equals(world.nodeId()))
                 .isPresent();
     }
 

@@ -123,7 +123,9 @@ public final class OwnManagerReport {
         Map<String, ManagerReport.Replicas> stateful = new TreeMap<>();
         for (TaskMap.Service service : taskMap.services()) {
             SwarmService spec = service.spec();
-            if (spec.localData() && spec.replicas() > 0 && !PinCandidate.isEntryPoint(spec.id(), world.workload().orElseThrow())) {
+            if (spec.localData()
+                    && spec.replicas() > 0
+                    && !PinCandidate.isEntryPoint(spec.id(), world.workload().orElseThrow())) {
                 Set<String> hosts = service.runningOn().stream()
                         .filter(readyNodes::contains)
                         .map(taskMap::hostOf)

@@ -1,6 +1,5 @@
 package dev.holdfast.swarm.core.data;
 
-import dev.holdfast.swarm.core.rules.OwnManagerReport;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.core.NodeBuilder;
@@ -13,6 +12,7 @@ import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.gate.HeartbeatFactory;
+import dev.holdfast.swarm.core.rules.OwnManagerReport;
 import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.Query;
@@ -366,7 +366,8 @@ class LostHostPinsTest {
     @CsvSource({"443, false", "5432, true"})
     void comparesSidesOfAQuarantineOnlyByServicesThatWaitForTheirHost(int port, boolean isCompared) {
         swarm.ports.add(new SwarmService.PublishedPort("tcp", port, /* ingress= */ true));
-        assertThat(OwnManagerReport.statefulServices(swarm.poll().builder.world()).containsKey("db"))
+        assertThat(OwnManagerReport.statefulServices(swarm.poll().builder.world())
+                        .containsKey("db"))
                 .isEqualTo(isCompared);
     }
 }
