@@ -2,6 +2,7 @@ package dev.holdfast.config;
 
 import dev.holdfast.config.script.Command;
 import dev.holdfast.config.script.UnsafeScriptPath.ScriptWritePolicy;
+import dev.holdfast.swarm.core.reason.LabeledEnum;
 import java.net.InetAddress;
 import java.net.URI;
 import java.net.UnknownHostException;
@@ -96,7 +97,7 @@ public record AlertsConfig(Optional<Webhook> webhook, Optional<Program> program)
     }
 
     /** The format of a webhook's request body: Holdfast's own JSON, or what ntfy or Slack expects. */
-    public enum Format {
+    public enum Format implements LabeledEnum {
         JSON,
         NTFY,
         SLACK

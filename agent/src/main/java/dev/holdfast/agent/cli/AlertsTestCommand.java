@@ -4,10 +4,12 @@ import dev.holdfast.agent.api.control.ControlClient;
 import dev.holdfast.agent.monitoring.alerts.Alerts;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
 import dev.holdfast.agent.runtime.ControlException;
+import dev.holdfast.config.AlertsConfig;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParseResult;
 
@@ -39,12 +41,21 @@ record AlertsTestCommand(Output output) implements Subcommand {
         }
         ExitCode exitCode = ExitCode.DONE;
         for (Alerts.TestResult result : results) {
+            String receiver = result.receiver()
+                    + result.format()
+                            .map(format -> " in the " + format + " format")
+                            .orElse("");
             if (result.failure().isEmpty()) {
-                output.out().println("Sent a test notification via " + result.receiver() + ".");
+                output.out().println("Sent a test notification via " + receiver + ".");
             } else {
-                exitCode = output.reportFailure("could not send the test notification via " + result.receiver() + ": "
+                exitCode = output.reportFailure("could not send the test notification via " + receiver + ": "
                         + result.failure().get());
                 result.output().forEach(output.err()::println);
+            }
+            if (result.format().equals(Optional.of(AlertsConfig.Format.JSON.label()))) {
+                output.out()
+                        .println(
+                                "If the receiver is ntfy, append #format=ntfy to the URL. If it is Mattermost, append #format=slack.");
             }
         }
         cluster.findings()

@@ -9,6 +9,7 @@ import dev.holdfast.config.script.Command;
 import dev.holdfast.config.script.UnsafeScriptPath.ScriptWritePolicy;
 import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.peer.SettingKey;
+import dev.holdfast.swarm.core.reason.LabeledEnum;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -17,14 +18,24 @@ import java.nio.file.attribute.PosixFilePermission;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * Reads the {@code holdfast.alerts} section for {@link HoconLoader}. A webhook URL usually contains an access
  * token, so error messages never include it.
  */
 final class AlertsReader {
+    static final String FORMAT_SUFFIXES = "#format=json, #format=ntfy or #format=slack";
+
     /** Describes a valid value in error messages. */
-    private static final String ACCEPTED_URL = "a URL in double quotes, which begins with https:// or http://";
+    private static final String ACCEPTED_URL =
+            "a URL in double quotes, which begins with https:// or http://, and may end with " + FORMAT_SUFFIXES;
+
+    private static final Pattern FORMAT_FRAGMENT = Pattern.compile("(?i)format=(.*)");
+
+    /** The path of a Mattermost webhook, which ends with an ID of 26 characters. */
+    private static final Pattern MATTERMOST_PATH = Pattern.compile(".*/hooks/[a-z0-9]{26}");
 
     private AlertsReader() {}
 
@@ -42,9 +53,10 @@ final class AlertsReader {
                 alerts.readOptional("initial-url", ACCEPTED_URL, AlertsReader::parseUrl));
     }
 
-    /** Creates a webhook in the configured format, or else in the format that the URL suggests. */
+    /** Creates a webhook in the format that the URL names, else in the file's, else in the one that the URL suggests. */
     static AlertsConfig.Webhook createWebhook(URI url, LocalSettings local, boolean shared) {
-        return new AlertsConfig.Webhook(url, local.alertFormat().orElseGet(() -> guessFormat(url)), shared);
+        Format format = findNamedFormat(url).or(local::alertFormat).orElseGet(() -> guessFormat(url));
+        return new AlertsConfig.Webhook(url, format, shared);
     }
 
     /** Reads the receivers, and warns if the file that contains the URL is world-readable. */
@@ -82,7 +94,20 @@ final class AlertsReader {
         if (!text.matches("https?://.*") || url.getHost() == null || url.getPort() > SocketAddresses.MAX_PORT) {
             throw new IllegalArgumentException(ACCEPTED_URL);
         }
+        if (url.getFragment() != null
+                && FORMAT_FRAGMENT.matcher(url.getFragment()).matches()
+                && findNamedFormat(url).isEmpty()) {
+            throw new IllegalArgumentException(ACCEPTED_URL);
+        }
         return url;
+    }
+
+    /** Reads {@code #format=NAME}. A URL's fragment is never sent, so it cannot clash with the receiver's parameters. */
+    private static Optional<Format> findNamedFormat(URI url) {
+        return Optional.ofNullable(url.getFragment())
+                .map(FORMAT_FRAGMENT::matcher)
+                .filter(Matcher::matches)
+                .flatMap(match -> LabeledEnum.parse(Format.class, match.group(1).toLowerCase(Locale.ROOT)));
     }
 
     private static Format guessFormat(URI url) {
@@ -91,7 +116,9 @@ final class AlertsReader {
             return Format.NTFY;
         }
         // Discord accepts Slack's format at URLs that end with /slack.
-        boolean isSlack = host.equals("hooks.slack.com") || url.getPath().endsWith("/slack");
+        boolean isSlack = host.equals("hooks.slack.com")
+                || url.getPath().endsWith("/slack")
+                || MATTERMOST_PATH.matcher(url.getPath()).matches();
         return isSlack ? Format.SLACK : Format.JSON;
     }
 }

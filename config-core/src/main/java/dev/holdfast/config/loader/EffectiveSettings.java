@@ -122,7 +122,8 @@ public record EffectiveSettings(SwarmConfig swarm, AlertsConfig alerts, LocalSet
         } catch (IllegalArgumentException e) {
             // The cause is left out, because it quotes the URL.
             throw new IllegalArgumentException(
-                    "the alert URL must be https:// or http:// with a valid host and port, or off");
+                    "the alert URL must be https:// or http:// with a valid host and port, or off; it may end with "
+                            + AlertsReader.FORMAT_SUFFIXES);
         }
     }
 

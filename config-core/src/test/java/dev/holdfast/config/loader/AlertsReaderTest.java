@@ -33,7 +33,11 @@ class AlertsReaderTest {
         "https://hooks.slack.com/services/s3cret, null, SLACK",
         "https://discord.com/api/webhooks/1/s3cret/slack, null, SLACK",
         "http://[fd00::1]?token=s3cret, null, JSON",
-        "https://ntfy.sh/s3cret, json, JSON"
+        "https://ntfy.sh/s3cret, json, JSON",
+        "https://chat.lan/hooks/s3cretabcdefghijklmnopqrst, null, SLACK",
+        "https://push.lan/s3cret#format=ntfy, null, NTFY",
+        "https://ntfy.sh/s3cret?a=b#Format=Slack, json, SLACK",
+        "https://push.lan/s3cret#other, null, JSON"
     })
     void infersFormatFromUrlUnlessConfigured(String url, String format, AlertsConfig.Format expected)
             throws ConfigException {
@@ -48,6 +52,7 @@ class AlertsReaderTest {
             strings = {
                 "alerts.url = \"ntfy.sh/s3cret\"",
                 "alerts.url = \"ftp://x/s3cret\"",
+                "alerts.url = \"https://x/s3cret#format=nfty\"",
                 "alerts.url = \"https://x/s3cret s3cret\"",
                 "alerts.url = \"https://x:99999/s3cret\"",
                 "alerts.url = [\"https://x/s3cret\"]",

@@ -31,10 +31,11 @@ public final class Alerts {
      * The result of sending a test notification to one receiver.
      *
      * @param receiver the receiver's configuration key, such as {@code alerts.url}
+     * @param format the payload format of a webhook
      * @param failure why the delivery failed; empty if it succeeded
      * @param output the error output of a failed command
      */
-    public record TestResult(String receiver, Optional<String> failure, List<String> output) {}
+    public record TestResult(String receiver, Optional<String> format, Optional<String> failure, List<String> output) {}
 
     /** The result of {@code alerts test}. */
     public record TestResults(List<TestResult> results) {}
@@ -106,6 +107,9 @@ public final class Alerts {
                 Optional<DeliveryFailure> failure = notifier.deliver(receiver.get(), message);
                 results.add(new TestResult(
                         receiver.get().toString(),
+                        receiver.get() instanceof AlertsConfig.Webhook hook
+                                ? Optional.of(hook.format().label())
+                                : Optional.empty(),
                         failure.map(DeliveryFailure::toString),
                         failure.map(DeliveryFailure::output).orElse(List.of())));
             }

@@ -103,6 +103,9 @@ final class Notifier {
 
         // A draft without a message only renews receipts that the event log is about to evict.
         Optional<AlertMessage> message = draft.get().message();
+        if (message.isPresent() && state.isBackingOff(now())) {
+            return;
+        }
         if (message.isPresent() && deliver(target, message.get()).isPresent()) {
             activePolicy.onFailure(now());
             return;
@@ -116,7 +119,7 @@ final class Notifier {
         Optional<DeliveryFailure> failure = AlertSender.send(target, message, TIMEOUT);
         if (failure.isPresent()) {
             long nowMillis = history.alertHistory(target.configKey()).clockMillis();
-            state.recordFailure(target, failure.get(), nowMillis);
+            state.recordFailure(target, failure.get(), nowMillis, now());
         } else {
             state.recordSuccess(target);
             LOG.info("Sent a notification to {}: {}", target.configKey(), message.title());

@@ -133,7 +133,7 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
         }));
     }
 
-    /** Limits the Docker client to WARN. At lower levels it logs its HTTP traffic, including Swarm join tokens. */
+    /** Limits the HTTP clients to WARN. At lower levels they log their traffic, including join tokens and the alert URL. */
     private static void muteDockerClient(LoggerContext context) {
         List<String> packages = List.of("org.apache.hc", "com.github.dockerjava");
         // Create the packages' loggers now, so that loggers created later inherit their level.

@@ -23,6 +23,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -34,6 +35,7 @@ import java.util.Queue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.LinkedBlockingQueue;
+import org.apache.hc.client5.http.SystemDefaultDnsResolver;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -53,6 +55,8 @@ class AlertsTest {
     /** The status codes of the server's next responses. Once they are used up, the server responds with 204. */
     private final Queue<Integer> responseCodes = new ConcurrentLinkedQueue<>();
 
+    private volatile String retryAfter = "";
+
     private final HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
 
     AlertsTest() throws IOException {
@@ -63,6 +67,7 @@ class AlertsTest {
                         exchange.getRequestHeaders(),
                         new String(exchange.getRequestBody().readAllBytes(), UTF_8)));
                 exchange.getResponseHeaders().add("Location", "/elsewhere");
+                exchange.getResponseHeaders().add("Retry-After", retryAfter);
                 exchange.sendResponseHeaders(Objects.requireNonNullElse(responseCodes.poll(), 204), -1);
             }
         });
@@ -77,7 +82,9 @@ class AlertsTest {
     /** Returns a webhook whose URL has credentials (me, p@ss) and a secret path. */
     private static Webhook webhookOnPort(int port, Format format) {
         return new Webhook(
-                URI.create("http://me:p%40ss@127.0.0.1:" + port + "/hush?a=%2F"), format, /* shared= */ false);
+                URI.create("http://me:p%40ss@127.0.0.1:" + port + "/hush?a=%2F#format=json"),
+                format,
+                /* shared= */ false);
     }
 
     private Webhook webhook(Format format) {
@@ -96,7 +103,7 @@ class AlertsTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             JSON  | {"kind":"resolved","level":"ok","title":"Well","text":"<!here> é?","problems":[],"firing":[],"resolved":[],"at":"1970-01-01T00:00:00Z","host":"a"}
-            SLACK | {"text":"Holdfast: Well\\n&lt;!here&gt; é?"}
+            SLACK | {"text":"Holdfast: `Well`\\n```\\n&lt;!here&gt; é?\\n```","unfurl_links":false,"unfurl_media":false}
             NTFY  | <!here> é?
             """)
     void postsSanitizedMessageInTheConfiguredFormat(Format format, String body) throws InterruptedException {
@@ -115,6 +122,73 @@ class AlertsTest {
         assertThat(AlertSender.send(webhook(Format.JSON), message("x"), TIMEOUT).orElseThrow())
                 .hasToString("the receiver responded with status " + status + " [http-status]");
         assertThat(requests).hasSize(1);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            120                           | 120  | 120
+            Fri, 31 Dec 2100 23:59:59 GMT | 3600 | 9999999999
+            soon                          | 0    | 0
+            """)
+    void readsRetryAfter(String header, long minSeconds, long maxSeconds) throws InterruptedException {
+        retryAfter = header;
+        responseCodes.add(429);
+
+        DeliveryFailure failure =
+                AlertSender.send(webhook(Format.JSON), message("x"), TIMEOUT).orElseThrow();
+
+        assertThat(failure.retryAfter().toSeconds()).isBetween(minSeconds, maxSeconds);
+    }
+
+    @Test
+    void triesEachAddressOfTheReceiver() throws Exception {
+        WebhookClient client = new WebhookClient(new SystemDefaultDnsResolver() {
+            @Override
+            public InetAddress[] resolve(String host) {
+                // Nothing listens on the first address.
+                return new InetAddress[] {InetAddress.ofLiteral("127.0.0.2"), InetAddress.getLoopbackAddress()};
+            }
+        });
+        URI url = URI.create("http://receiver.test:" + server.getAddress().getPort());
+
+        client.connect(url);
+
+        assertThat(client.post(new Webhook(url, Format.JSON, /* shared= */ false), message("x")))
+                .isEmpty();
+        assertThat(requests).hasSize(1);
+    }
+
+    @Test
+    void ignoresEndlessResponseBody() throws InterruptedException {
+        server.createContext("/hush", exchange -> {
+            exchange.sendResponseHeaders(200, 0);
+            exchange.getResponseBody().flush();
+        });
+
+        assertThat(AlertSender.send(webhook(Format.JSON), message("x"), TIMEOUT))
+                .isEmpty();
+    }
+
+    @Test
+    void sendsNtfyTitleInUtf8() throws InterruptedException {
+        AlertMessage message =
+                new AlertMessage(AlertMessage.Kind.TEST, Event.Level.OK, "Łódź", "x", List.of(), Instant.EPOCH, "a");
+
+        assertThat(AlertSender.send(webhook(Format.NTFY), message, TIMEOUT)).isEmpty();
+
+        // The test's server decodes headers as Latin-1.
+        assertThat(requests.take().headers().getFirst("X-Title").getBytes(StandardCharsets.ISO_8859_1))
+                .isEqualTo("Łódź".getBytes(UTF_8));
+    }
+
+    @Test
+    void keepsQuotedTextInertInChats() {
+        String runbook = "\nRunbook: http://192.168.1.60:9651/runbooks#node-down";
+        String text = "```\n@all x@everyone <@1> [a](http://b) &lt;\ndocker pull db@sha256:1 && true";
+
+        assertThat(ChatPayload.of(message(text + runbook)).text().replace(Character.toString(0x200B), "|"))
+                .isEqualTo("Holdfast: `Well`\n```\nˋˋˋ\n@|all x@|everyone &lt;@|1&gt; [a](http://b) &amp;lt;\n"
+                        + "docker pull db@sha256:1 && true\n```" + runbook);
     }
 
     @Test
