@@ -4,12 +4,20 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
+import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.data.Outage;
+import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.swarm.core.finding.FindingCode;
+import dev.holdfast.swarm.core.finding.ServiceFindings;
+import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.services.ServiceHealth;
+import dev.holdfast.swarm.core.world.TaskMap;
 import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.docker.DockerConnection;
 import dev.holdfast.swarm.docker.DockerServiceGateway;
 import dev.holdfast.swarm.host.StateDirectory;
+import dev.holdfast.swarm.loop.Reconciler;
 import dev.holdfast.swarm.loop.ReconcilerFixture;
 import java.io.IOException;
 import java.io.OutputStreamWriter;
@@ -19,16 +27,19 @@ import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.Set;
 import java.util.function.IntFunction;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests that self-healing works with 5,000 running tasks. A stub HTTP server stands in for Docker, so the test covers
+ * Tests that self-healing works up to the size limit of a Swarm, and stops above it. A stub HTTP server stands in for Docker, so the test covers
  * JSON parsing, the state files and the decision to force a new cluster. All tasks run on manager m2, which is then
  * lost.
  */
@@ -50,10 +61,14 @@ class LargeSwarmTest {
              "NetworksAttachments":[{"Addresses":["10.0.1.7/16"],"Network":{"ID":"bjut31wdmk5jfi2dki5f6fm86","Spec":{"Name":"shop"},
               "DriverState":{"Name":"overlay"},"IPAMOptions":{"Driver":{"Name":"default"},"Configs":[{"Subnet":"10.0.0.0/16"}]}}}]}""";
 
+    private static final String SERVICE = """
+            {"ID":"%025d","Spec":{"Name":"shop_%1$d","Mode":{"Replicated":{"Replicas":%d}},"TaskTemplate":{"ContainerSpec":{"Image":"web:1"}}}}""";
+
     /** The only container on this host. It belongs to service 0, which therefore survives the loss of m2. */
     private static final String CONTAINER = """
             {"Id":"c1","State":"running","Labels":{"com.docker.swarm.service.id":"%025d"}}""";
 
+    private final Set<String> servedPaths = new HashSet<>();
     private HttpServer server;
 
     @BeforeEach
@@ -74,16 +89,9 @@ class LargeSwarmTest {
             5000,       1
             """)
     void recoversPromptlyWhenServicesAreDown(int services, int tasksPerSlot, @TempDir Path stateDirectory) {
-        serveJsonArray("/services", services, i -> """
-            {"ID":"%025d","Spec":{"Name":"shop_%1$d","Mode":{"Replicated":{"Replicas":%d}},"TaskTemplate":{"ContainerSpec":{"Image":"web:1"}}}}""".formatted(i, RUNNING_TASKS / services));
+        serveJsonArray("/services", services, i -> SERVICE.formatted(i, RUNNING_TASKS / services));
         serveJsonArray("/tasks", RUNNING_TASKS * tasksPerSlot, i -> task(i, services));
-        serveJsonArray("/containers/json", 1, CONTAINER::formatted);
-        ReconcilerFixture fixture = new ReconcilerFixture(StateDirectory.in(stateDirectory));
-        var docker = new DockerServiceGateway(new DockerConnection(
-                URI.create("tcp://127.0.0.1:" + server.getAddress().getPort())));
-        fixture.stubs.put("listServices", _ -> docker.listServices());
-        fixture.stubs.put("listTasks", _ -> docker.listTasks());
-        fixture.stubs.put("listTaskContainers", _ -> docker.listTaskContainers());
+        ReconcilerFixture fixture = connectedFixture(stateDirectory);
         World beforeLoss = fixture.restart().runSeconds(1).reconciler.world();
 
         // Without a leader Docker lists no tasks, so the restarted agent must rely on its state files.
@@ -103,6 +111,89 @@ class LargeSwarmTest {
         assertThat(outage.describe()).hasSizeLessThan(4_000);
     }
 
+    @Test
+    void readsBackLargestTaskMap(@TempDir Path stateDirectory) {
+        serveJsonArray("/services", Workload.MAX_SERVICES, i -> """
+            {"ID":"%025d","Spec":{"Name":"%1$063d","Mode":{"Replicated":{"Replicas":1}},"TaskTemplate":{
+             "ContainerSpec":{"Mounts":[{"Type":"volume","Source":"data","Target":"/data"}]},
+             "Placement":{"Constraints":["node.labels.datacenter!=frankfurt-2","node.labels.storage!=rotational",
+              "node.labels.environment!=development","node.labels.network-zone!=demilitarized",
+              "node.labels.hardware-generation!=first", "engine.labels.operating-system!=windows-server-2016"]}}}}""".formatted(i));
+        serveJsonArray("/tasks", RUNNING_TASKS, i -> task(i, Workload.MAX_SERVICES));
+        ReconcilerFixture fixture = connectedFixture(stateDirectory);
+        TaskMap saved = fixture.restart()
+                .runSeconds(1)
+                .reconciler
+                .world()
+                .persistentState()
+                .taskMap();
+
+        assertThat(stateDirectory
+                        .resolve(Reconciler.PERSISTENT_STATE_FILE)
+                        .toFile()
+                        .length())
+                .isGreaterThan(4 << 20);
+        assertThat(fixture.restart()
+                        .reconciler
+                        .world()
+                        .persistentState()
+                        .taskMap()
+                        .equals(saved))
+                .isTrue();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"5001, 1", "1, 10001"})
+    void suspendsSelfHealingAboveSizeLimit(int services, int tasks, @TempDir Path stateDirectory) {
+        ReconcilerFixture fixture = connectedFixture(stateDirectory);
+        serveSwarm(2, 2);
+        fixture.restart().runSeconds(1);
+
+        serveSwarm(services, tasks);
+        World world = fixture.runSeconds(16).reconciler.world();
+        assertThat(ServiceFindings.of(world, "m1"))
+                .extracting(Finding::code)
+                .containsExactly(FindingCode.SWARM_TOO_LARGE);
+
+        fixture.loseLeader().runSeconds(60);
+        assertThat(fixture.reconciler.currentRound().plan(Rules.FORCE).reason()).isEqualTo(Reason.SWARM_TOO_LARGE);
+
+        // A restarted agent must not fall back on what it saved while the Swarm was small.
+        fixture.restart().loseLeader().runSeconds(120);
+        assertThat(fixture.reconciler.currentRound().plan(Rules.FORCE).reason()).isEqualTo(Reason.DATA_UNKNOWN);
+        assertThat(fixture.forceRequests).isEmpty();
+    }
+
+    @Test
+    void resumesOnceSwarmHasShrunk(@TempDir Path stateDirectory) {
+        ReconcilerFixture fixture = connectedFixture(stateDirectory);
+        serveSwarm(Workload.MAX_SERVICES + 1, 1);
+        assertThat(fixture.restart().runSeconds(1).reconciler.world().isSwarmTooLarge())
+                .isTrue();
+
+        serveSwarm(2, Workload.MAX_TASKS);
+        fixture.runSeconds(16).loseLeader().runSeconds(60);
+
+        assertThat(fixture.forceRequests).hasSize(1);
+    }
+
+    private ReconcilerFixture connectedFixture(Path stateDirectory) {
+        serveJsonArray("/containers/json", 1, CONTAINER::formatted);
+        ReconcilerFixture fixture = new ReconcilerFixture(StateDirectory.in(stateDirectory));
+        var docker = new DockerServiceGateway(new DockerConnection(
+                URI.create("tcp://127.0.0.1:" + server.getAddress().getPort())));
+        fixture.stubs.put("listServices", _ -> docker.listServices());
+        fixture.stubs.put("listTasks", _ -> docker.listTasks());
+        fixture.stubs.put("listTaskContainers", _ -> docker.listTaskContainers());
+        return fixture;
+    }
+
+    /** Serves services and running tasks, in place of the previous ones. */
+    private void serveSwarm(int services, int tasks) {
+        serveJsonArray("/services", services, i -> SERVICE.formatted(i, 1));
+        serveJsonArray("/tasks", tasks, i -> TASK.formatted(i, i % services, i + 1, "running", 9, "running", ""));
+    }
+
     /** Returns a task's JSON. The first 5,000 tasks are running; the rest are their failed predecessors. */
     private static String task(int number, int services) {
         int age = number / RUNNING_TASKS;
@@ -115,6 +206,9 @@ class LargeSwarmTest {
     }
 
     private void serveJsonArray(String path, int count, IntFunction<String> element) {
+        if (!servedPaths.add(path)) {
+            server.removeContext(path);
+        }
         server.createContext(path, (HttpExchange exchange) -> {
             exchange.sendResponseHeaders(200, 0);
             try (Writer out = new OutputStreamWriter(exchange.getResponseBody(), StandardCharsets.UTF_8)) {

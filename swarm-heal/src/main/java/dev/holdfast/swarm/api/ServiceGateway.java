@@ -31,7 +31,7 @@ public interface ServiceGateway {
     /** The label of the containers that {@link #keepVolumes} creates. */
     String KEPT_LABEL = "holdfast.kept";
 
-    /** Lists all services. Requires a leader. */
+    /** Lists all services, or fails if there are more than Holdfast supports. Requires a leader. */
     ApiReply<List<SwarmService>> listServices();
 
     /**
@@ -67,7 +67,7 @@ public interface ServiceGateway {
     @Mutating
     ApiReply<String> unpin(String serviceId);
 
-    /** Lists all tasks, normally including ended ones. Requires a leader. */
+    /** Lists all tasks, normally including ended ones, or fails if there are more than Holdfast supports. Requires a leader. */
     ApiReply<List<SwarmTask>> listTasks();
 
     /** Returns false if {@link #listTasks} omits ended tasks because there are too many. */

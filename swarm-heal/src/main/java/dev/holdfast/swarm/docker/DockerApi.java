@@ -32,6 +32,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 
 /**
  * Typed JSON requests to the Docker HTTP API, with one timeout for all of them. The gateways in this package
@@ -62,6 +63,11 @@ record DockerApi(DockerConnection client, Duration timeout) {
 
     /** Streams a JSON array and converts each element at once, so that only the converted values stay in memory. */
     <M, T> ApiReply<List<T>> list(String path, Class<M> type, Function<M, T> convert) {
+        return listUntil(_ -> false, path, type, convert);
+    }
+
+    /** Like {@link #list}, but abandons the response after the first element that {@code isLast} accepts. */
+    <M, T> ApiReply<List<T>> listUntil(Predicate<T> isLast, String path, Class<M> type, Function<M, T> convert) {
         ObjectReader reader = DockerJson.JSON.readerFor(type);
         return client.send("GET", path, Optional.empty(), timeout, response -> {
             try (BoundedParser parser = parser(response, type)) {
@@ -74,6 +80,9 @@ record DockerApi(DockerConnection client, Duration timeout) {
                         throw new StreamConstraintsException("more than " + MAX_ELEMENTS + " elements");
                     }
                     elements.add(convert.apply(reader.readValue(parser)));
+                    if (isLast.test(elements.getLast())) {
+                        break;
+                    }
                 }
                 return List.copyOf(elements);
             }

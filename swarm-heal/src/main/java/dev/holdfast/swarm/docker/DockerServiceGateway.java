@@ -29,8 +29,11 @@ import dev.holdfast.swarm.core.cluster.StandaloneContainer;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
+import dev.holdfast.swarm.core.cluster.TaskState;
+import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.docker.DockerJson.ServiceModel;
 import dev.holdfast.swarm.docker.DockerJson.TaskModel;
+import dev.holdfast.swarm.docker.DockerTasks.ListedTask;
 import java.net.HttpURLConnection;
 import java.time.Duration;
 import java.time.Instant;
@@ -41,6 +44,8 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Collectors;
 
 /**
  * Implements {@link ServiceGateway} with the Docker HTTP API. It converts services to Holdfast's model, and
@@ -59,8 +64,14 @@ public final class DockerServiceGateway implements ServiceGateway {
 
     private final DockerApi api;
     private final DaemonInspector daemonInspector;
-    /** Set permanently once the full task list was too large to read. From then on, ended tasks are omitted. */
+    /** Set once the task history was too large to read. From then on, ended tasks are omitted. */
     private volatile boolean taskHistoryTooLarge;
+
+    /**
+     * The tasks of the last listing, each mapped to itself. The next listing reuses those that are unchanged, because
+     * several copies of a long task history would fill the heap.
+     */
+    private volatile Map<ListedTask, ListedTask> lastTasks = Map.of();
 
     public DockerServiceGateway(DockerConnection client) {
         this.api = new DockerApi(client, DockerApi.READ_TIMEOUT);
@@ -70,10 +81,21 @@ public final class DockerServiceGateway implements ServiceGateway {
     @Override
     public ApiReply<List<SwarmService>> listServices() {
         MountClassifier mounts = MountClassifier.ofThisHost(api);
-        return api.list(
-                "/services",
-                ServiceModel.class,
-                service -> toService(service, mounts.classify(service), mounts.dataSources(service)));
+        AtomicInteger count = new AtomicInteger();
+        return api.listUntil(
+                        _ -> count.incrementAndGet() > Workload.MAX_SERVICES,
+                        "/services",
+                        ServiceModel.class,
+                        service -> toService(service, mounts.classify(service), mounts.dataSources(service)))
+                .flatMap(services -> requireAtMost(Workload.MAX_SERVICES, count.get(), "services", services));
+    }
+
+    /** Rejects a list that was abandoned at the limit, because a part of the Swarm must not pass for all of it. */
+    private static <T> ApiReply<T> requireAtMost(int limit, int count, String objects, T list) {
+        return count > limit
+                ? new ApiReply.Failed<>(
+                        ConnectionFault.SWARM_TOO_LARGE, "the Swarm has more than " + limit + " " + objects)
+                : new ApiReply.Ok<>(list);
     }
 
     @Override
@@ -106,7 +128,11 @@ public final class DockerServiceGateway implements ServiceGateway {
         boolean tooLarge = tasks instanceof ApiReply.Failed<?> failed && failed.fault() == ConnectionFault.TOO_LARGE;
         if (tooLarge && !taskHistoryTooLarge) {
             taskHistoryTooLarge = true;
-            return readTasks();
+            return listTasks();
+        }
+        if (tasks instanceof ApiReply.Failed<?> failed && failed.fault() == ConnectionFault.SWARM_TOO_LARGE) {
+            // The history is not to blame, and is needed again once the Swarm has shrunk.
+            taskHistoryTooLarge = false;
         }
         return tasks;
     }
@@ -137,7 +163,26 @@ public final class DockerServiceGateway implements ServiceGateway {
 
     private ApiReply<List<SwarmTask>> readTasks() {
         String path = taskHistoryTooLarge ? "/tasks" + WITHOUT_ENDED_TASKS : "/tasks";
-        return api.list(path, TaskModel.class, DockerTasks::toListedTask).map(DockerTasks::withOrderedTimestamps);
+        AtomicInteger count = new AtomicInteger();
+        return api.listUntil(
+                        listed -> isCurrent(listed.task()) && count.incrementAndGet() > Workload.MAX_TASKS,
+                        path,
+                        TaskModel.class,
+                        model -> {
+                            ListedTask task = DockerTasks.toListedTask(model);
+                            return lastTasks.getOrDefault(task, task);
+                        })
+                .flatMap(tasks -> requireAtMost(Workload.MAX_TASKS, count.get(), "tasks", tasks))
+                .map(tasks -> {
+                    lastTasks =
+                            tasks.stream().collect(Collectors.toMap(task -> task, task -> task, (first, _) -> first));
+                    return DockerTasks.withOrderedTimestamps(tasks);
+                });
+    }
+
+    /** Returns whether the task passes the filter {@link #WITHOUT_ENDED_TASKS}. */
+    private static boolean isCurrent(SwarmTask task) {
+        return task.desiredState() == TaskState.READY || task.desiredState() == TaskState.RUNNING;
     }
 
     @Override

@@ -227,10 +227,10 @@ public interface StateDirectory {
     record OnDisk(Path directory) implements StateDirectory {
 
         /**
-         * The read limit, which stops a huge file from exhausting memory. The largest file, the journal, is far
-         * smaller.
+         * The read limit, which stops a huge file from exhausting memory. The largest file is the saved task map,
+         * which takes less than 1 KB for each service, or 2 KB with long names and many nodes.
          */
-        private static final int MAX_BYTES = 4 << 20;
+        private static final int MAX_BYTES = 16 << 20;
 
         private static final String RESERVE_FILE = "reserve";
 

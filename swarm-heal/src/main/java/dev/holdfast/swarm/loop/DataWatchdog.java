@@ -144,7 +144,8 @@ public record DataWatchdog(
         if (!(services.listTasks() instanceof ApiReply.Ok<List<SwarmTask>>(var tasks))) {
             return false;
         }
-        remotePins.replaceAll(pin -> withActualHost(pin, tasks, snapshot));
+        Workload workload = new Workload(allServices, tasks, services.listsEndedTasks());
+        remotePins.replaceAll(pin -> withActualHost(pin, workload.tasksOf(pin.serviceId()), snapshot));
         boolean remoteSucceeded = apply(remotePins);
         return localSucceeded && remoteSucceeded;
     }
@@ -153,7 +154,7 @@ public record DataWatchdog(
     private static Operation.ServicePin withActualHost(
             Operation.ServicePin planned, List<SwarmTask> tasks, SwarmSnapshot snapshot) {
         return tasks.stream()
-                .filter(task -> task.serviceId().equals(planned.serviceId()) && task.isRunning())
+                .filter(SwarmTask::isRunning)
                 .findFirst()
                 .flatMap(task -> task.nodeId().flatMap(snapshot::node))
                 // Only a task on a node that is not ready is certain to have started before the recovery.

@@ -4,7 +4,6 @@ import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.swarm.api.ServiceGateway;
 import dev.holdfast.swarm.core.cluster.Excerpt;
 import dev.holdfast.swarm.core.cluster.RecoveryLosses;
-import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.gate.Round;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Operation;
@@ -15,6 +14,7 @@ import dev.holdfast.swarm.core.recovery.RecoveryProgress;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.ActionHistory;
 import dev.holdfast.swarm.core.world.DisplayNames;
+import dev.holdfast.swarm.core.world.TaskMap;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -227,8 +227,9 @@ final class OperationEvents {
         return force.pins().stream()
                 .filter(pin -> world.persistentState()
                         .taskMap()
-                        .findServiceById(pin.serviceId())
-                        .filter(SwarmService::isPinned)
+                        .findService(pin.service())
+                        .map(TaskMap.Service::spec)
+                        .filter(spec -> spec.id().equals(pin.serviceId()) && spec.isPinned())
                         .isPresent())
                 .filter(pin -> !wasAddedByAgent(pin, world.history().after(entry)))
                 .toList();

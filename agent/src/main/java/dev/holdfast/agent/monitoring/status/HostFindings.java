@@ -5,6 +5,7 @@ import dev.holdfast.agent.failover.track.TrackerEffect;
 import dev.holdfast.agent.runtime.text.HostCommands;
 import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.config.report.ConfigWarning.WarningReason;
+import dev.holdfast.swarm.core.finding.Definition.Trait;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.finding.Findings;
@@ -99,7 +100,9 @@ public final class HostFindings {
         Optional<World> world = status.healing().map(healing -> healing.round().world());
         return Triage.of(problems, status.plannedWork(), world).stream()
                 .map(problem -> problem.asLocal(status.node()).with(Finding.INSTALLATION, HostCommands.LOCAL.label()))
-                .sorted(Comparator.comparing(Finding::severity))
+                // Only the first findings are shown, so thousands of stopped services must not crowd out their cause.
+                .sorted(Comparator.comparing(Finding::severity)
+                        .thenComparing(problem -> problem.is(Trait.SERVICE_FAULT)))
                 .toList();
     }
 

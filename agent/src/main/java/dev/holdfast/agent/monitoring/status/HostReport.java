@@ -83,14 +83,26 @@ public record HostReport(
 
     /** Returns a copy without the list of services, which is the largest part of a report from a busy Swarm. */
     public HostReport withoutServiceList() {
+        return with(problems, /* newServiceList= */ Optional.empty());
+    }
+
+    /**
+     * Returns a copy with only as many findings as another agent accepts. With one for each of thousands of stopped
+     * services, the whole report would be too large to send.
+     */
+    public HostReport withAcceptedProblems() {
+        return with(problems.stream().limit(ClusterFindings.MAX_PER_HOST).toList(), serviceList);
+    }
+
+    private HostReport with(List<Finding> newProblems, Optional<ServiceList> newServiceList) {
         return new HostReport(
                 node,
                 version,
-                problems,
+                newProblems,
                 config,
                 vrrp,
                 swarm,
-                /* serviceList= */ Optional.empty(),
+                newServiceList,
                 peers,
                 alerts,
                 settings,

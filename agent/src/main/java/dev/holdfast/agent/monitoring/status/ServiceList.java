@@ -165,10 +165,9 @@ public record ServiceList(boolean current, List<Service> services, int omitted) 
                 .filter(finding -> finding.isProblem() && finding.is(Trait.SERVICE_FAULT))
                 .map(Finding::subject)
                 .collect(Collectors.toSet());
-        var tasksOf = SwarmTask.byService(workload.tasks());
         return workload.services().stream()
                 .map(spec -> describe(
-                        spec, tasksOf.apply(spec), runningOf.apply(spec), faulty.contains(spec.name()), taskMap))
+                        spec, workload.tasksOf(spec), runningOf.apply(spec), faulty.contains(spec.name()), taskMap))
                 .toList();
     }
 

@@ -1,6 +1,5 @@
 package dev.holdfast.agent.monitoring.status;
 
-import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.finding.Definition.Trait;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
@@ -38,8 +37,12 @@ final class Triage {
     private final List<TaskMap.Node> absentNodes;
 
     private final Optional<StaleNodes> stale;
+    private final Set<String> crashingServices;
 
-    private Triage(PlannedWork planned, Optional<World> world) {
+    /** Whether any service has no task left until the absent nodes return. */
+    private final boolean hasPlannedOutage;
+
+    private Triage(List<Finding> findings, PlannedWork planned, Optional<World> world) {
         this.planned = planned;
         this.world = world;
         this.taskMap = world.filter(World::hasLeader)
@@ -48,11 +51,18 @@ final class Triage {
         this.absentNodes = nodesOf(member ->
                 member.isMember() && (member.maintenance() || planned.absent().contains(member.name())));
         this.stale = world.filter(World::hasLeader).map(known -> new StaleNodes(known, planned.members()));
+        this.crashingServices = world.filter(
+                        _ -> findings.stream().anyMatch(finding -> finding.is(Trait.SERVICE_FAULT)))
+                .flatMap(ServiceHealth::of)
+                .map(ServiceHealth::crashingServices)
+                .orElse(Set.of());
+        this.hasPlannedOutage =
+                !absentNodes.isEmpty() && taskMap.services().stream().anyMatch(this::isDownForPlannedWork);
     }
 
     /** Returns the findings that remain, together with reminders about planned work that is not finished. */
     static List<Finding> of(List<Finding> findings, PlannedWork planned, Optional<World> world) {
-        Triage triage = new Triage(planned, world);
+        Triage triage = new Triage(findings, planned, world);
         boolean recovering = findings.stream().anyMatch(finding -> finding.code() == FindingCode.RECOVERY_IN_PROGRESS);
         Stream<Finding> triaged = findings.stream()
                 .filter(finding -> !(recovering && finding.is(Trait.EXPECTED_IN_RECOVERY)))
@@ -98,12 +108,9 @@ final class Triage {
         boolean otherHostReboots =
                 nodesOf(member -> planned.absent().contains(member.name()) && !member.maintenance()).stream()
                         .anyMatch(node -> !world.flatMap(World::nodeId).equals(Optional.of(node.id())));
-        boolean keepsCrashing = world.flatMap(ServiceHealth::of)
-                .filter(health -> health.keepsFailing(finding.subject()))
-                .isPresent();
+        boolean keepsCrashing = crashingServices.contains(finding.subject());
         // A reboot explains a crash loop only if it has taken down some service that the crashing one may depend on.
-        boolean rebootExplains = otherHostReboots
-                && (!keepsCrashing || taskMap.services().stream().anyMatch(this::isDownForPlannedWork));
+        boolean rebootExplains = otherHostReboots && (!keepsCrashing || hasPlannedOutage);
         boolean degradedButServing = finding.code() == FindingCode.SERVICE_DEGRADED
                 && service.filter(taskMap::isRunning).isPresent()
                 && !keepsCrashing;
@@ -125,8 +132,7 @@ final class Triage {
      */
     private boolean cannotStart(TaskMap.Service service) {
         return world.flatMap(World::workload)
-                .map(workload ->
-                        new TaskHistory(SwarmTask.byService(workload.tasks()).apply(service.spec())))
+                .map(workload -> new TaskHistory(workload.tasksOf(service.spec())))
                 .filter(TaskHistory::cannotStart)
                 .isPresent();
     }

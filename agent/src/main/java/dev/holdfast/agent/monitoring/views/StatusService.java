@@ -78,7 +78,7 @@ public final class StatusService {
             return Optional.empty();
         }
         HostReport report = toReport(status.get());
-        ClusterReport.Agent local = ClusterReport.Agent.local(Optional.of(report));
+        ClusterReport.Agent local = ClusterReport.Agent.local(Optional.of(report.withAcceptedProblems()));
         List<ClusterReport.Agent> peers = collector.collect(
                 status.get().instances().size(),
                 report.serviceList(),
@@ -113,7 +113,7 @@ public final class StatusService {
 
     /** Handles another agent's status request. */
     public PeerReply handleStatusRequest(PeerRequest.Status request) {
-        Optional<HostReport> report = localReport();
+        Optional<HostReport> report = localReport().map(HostReport::withAcceptedProblems);
         if (report.isEmpty()) {
             return new PeerReply.NoAnswer("its event loop is not responding");
         }

@@ -14,6 +14,8 @@ public enum ConnectionFault implements LabeledEnum {
     NOT_UNDERSTOOD,
     /** The response exceeds the agent's size limits, or takes too long to read. */
     TOO_LARGE,
+    /** The Swarm has more services or tasks than Holdfast supports. See {@link Workload#MAX_SERVICES}. */
+    SWARM_TOO_LARGE,
     /** A command that was run instead of a request, such as the one that restarts Docker, has failed. */
     COMMAND_FAILED
 }

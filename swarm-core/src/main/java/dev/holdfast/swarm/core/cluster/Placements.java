@@ -1,7 +1,5 @@
 package dev.holdfast.swarm.core.cluster;
 
-import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -13,7 +11,6 @@ import java.util.function.ToLongFunction;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * A model of the Swarm scheduler: where tasks run now, and on which other nodes they could start. Holdfast uses
@@ -21,12 +18,17 @@ import java.util.stream.Stream;
  * "Control service placement": constraints, platforms, reservations and host-mode ports.
  *
  * @param services the services that should have running tasks
+ * @param usage what the running tasks take up, by node ID
  */
-public record Placements(List<Node> nodes, List<Service> services) {
+public record Placements(List<Node> nodes, List<Service> services, Map<String, NodeUsage> usage) {
 
     private static final Pattern CONSTRAINT =
             Pattern.compile("\\s*(?<key>\\S+?)\\s*(?<operator>[=!]=)\\s*(?<value>.*?)\\s*");
     private static final String LABELS_INFIX = ".labels.";
+
+    public Placements(List<Node> nodes, List<Service> services) {
+        this(nodes, services, NodeUsage.add(Map.of(), services));
+    }
 
     /**
      * A node as the scheduler sees it.
@@ -58,17 +60,26 @@ public record Placements(List<Node> nodes, List<Service> services) {
     /** The capacity of a node or the reservation of a task, in billionths of a CPU and bytes of memory. */
     public record Resources(long nanoCpus, long memoryBytes) {
         public static final Resources ZERO = new Resources(0, 0);
+
+        Resources plus(Resources other) {
+            return new Resources(nanoCpus + other.nanoCpus, memoryBytes + other.memoryBytes);
+        }
     }
 
     /** Builds the model from the services, tasks and nodes that the leader lists. */
     public static Placements of(Workload workload, List<SwarmNode> nodes) {
-        var tasksOf = SwarmTask.byService(workload.tasks());
         List<Service> services = workload.services().stream()
                 .filter(SwarmService::wantsTasks)
                 .sorted(Comparator.comparing(SwarmService::name))
-                .map(spec -> toService(spec, tasksOf.apply(spec)))
+                .map(spec -> toService(spec, workload.tasksOf(spec)))
                 .toList();
         return new Placements(nodes.stream().map(Placements::toNode).toList(), services);
+    }
+
+    /** Builds the model for one service, whose tasks compete for room with those of the whole workload. */
+    public static Placements ofService(SwarmService service, Workload workload, List<SwarmNode> nodes) {
+        Placements alone = of(workload.only(service), nodes);
+        return new Placements(alone.nodes, alone.services, workload.usage());
     }
 
     private static Service toService(SwarmService spec, List<SwarmTask> tasks) {
@@ -143,34 +154,27 @@ public record Placements(List<Node> nodes, List<Service> services) {
 
     /** Describes the resource or host-mode port that the node's current tasks leave unavailable. */
     private Optional<String> findShortage(Service service, Node node) {
-        // The list has one element for each task that runs on the node.
-        List<Service> tasks = new ArrayList<>();
-        for (Service other : services) {
-            int taskCount = Collections.frequency(other.nodeIds(), node.id());
-            tasks.addAll(Collections.nCopies(taskCount, other));
-        }
-        if (!fits(service, tasks, node, Resources::memoryBytes) || !fits(service, tasks, node, Resources::nanoCpus)) {
+        NodeUsage used = usage.getOrDefault(node.id(), NodeUsage.NONE);
+        if (!fits(service, used, node, Resources::memoryBytes) || !fits(service, used, node, Resources::nanoCpus)) {
             return Optional.of("enough free memory and CPU for its reservations");
         }
         return service.spec().ports().stream()
-                .filter(port -> !port.ingress()
-                        && tasks.stream().anyMatch(task -> task.spec().ports().contains(port)))
+                .filter(used.hostPorts()::contains)
                 .map(port -> "port " + port.port())
                 .findFirst();
     }
 
-    /** Returns a copy with one more task of the service on the node. */
+    /** Returns a copy in which one more task of the service takes up room on the node. */
     public Placements withTask(Service service, Node node) {
         Service task = new Service(
                 service.spec(), service.constraints(), service.architectures(), service.reserved(), List.of(node.id()));
-        return new Placements(
-                nodes, Stream.concat(services.stream(), Stream.of(task)).toList());
+        return new Placements(nodes, services, NodeUsage.add(usage, List.of(task)));
     }
 
-    private static boolean fits(Service service, List<Service> tasks, Node node, ToLongFunction<Resources> amount) {
+    private static boolean fits(Service service, NodeUsage used, Node node, ToLongFunction<Resources> amount) {
         long wanted = amount.applyAsLong(service.reserved());
-        long used = tasks.stream().map(Service::reserved).mapToLong(amount).sum();
-        return wanted == 0 || wanted <= amount.applyAsLong(node.resources()) - used;
+
+        return wanted == 0 || wanted <= amount.applyAsLong(node.resources()) - amount.applyAsLong(used.reserved());
     }
 
     private static boolean isSatisfied(String constraint, Node node) {

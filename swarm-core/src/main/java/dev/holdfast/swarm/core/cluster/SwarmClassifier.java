@@ -108,7 +108,7 @@ public final class SwarmClassifier {
                 switch (fault) {
                     case NOT_RUNNING, PERMISSION_DENIED ->
                         dockerDown(fault, "Docker " + fault.label() + ": " + detail, observedNanos);
-                    case NO_ANSWER, NOT_UNDERSTOOD, TOO_LARGE, COMMAND_FAILED ->
+                    case NO_ANSWER, NOT_UNDERSTOOD, TOO_LARGE, SWARM_TOO_LARGE, COMMAND_FAILED ->
                         snapshot(SwarmState.ELECTING, "no definite response from Swarm's control plane: " + detail);
                 };
             case ApiReply.NotSent<List<SwarmNode>> _ ->

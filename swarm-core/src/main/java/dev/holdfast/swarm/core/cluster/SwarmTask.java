@@ -76,9 +76,11 @@ public record SwarmTask(
         return nodeId.filter(nodes::contains).isPresent();
     }
 
-    /** Returns a copy with another timestamp. */
+    /** Returns this task with the given timestamp. */
     public SwarmTask withTimestamp(Instant time) {
-        return new SwarmTask(id, serviceId, nodeId, slot, desiredState, state, error, time, onOverlay);
+        return time.equals(timestamp)
+                ? this
+                : new SwarmTask(id, serviceId, nodeId, slot, desiredState, state, error, time, onOverlay);
     }
 
     /** Returns a copy with the given state. */
@@ -98,7 +100,9 @@ public record SwarmTask(
 
     /** Returns whether the orchestrator wants the task to run or to complete. */
     public boolean isWanted() {
-        return List.of(TaskState.RUNNING, TaskState.READY, TaskState.COMPLETE).contains(desiredState);
+        return desiredState == TaskState.RUNNING
+                || desiredState == TaskState.READY
+                || desiredState == TaskState.COMPLETE;
     }
 
     /** Returns whether the task failed or was rejected after the given time. */

@@ -162,7 +162,8 @@ public final class DataSafety {
                 "start the other managers, or accept the risk of data loss, and force a new cluster with sudo holdfast heal now";
         Optional<SurvivingNodes> survivors = SurvivingNodes.of(world);
         if (survivors.isEmpty()) {
-            return Optional.of(new Plan.Refuse(Reason.DATA_UNKNOWN, advice));
+            Reason reason = world.isSwarmTooLarge() ? Reason.SWARM_TOO_LARGE : Reason.DATA_UNKNOWN;
+            return Optional.of(new Plan.Refuse(reason, advice));
         }
         TaskMap taskMap = world.persistentState().taskMap();
         Stream<DataRisk> movable = DataRisk.findAll(taskMap).stream()

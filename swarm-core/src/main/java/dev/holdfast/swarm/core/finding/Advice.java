@@ -45,7 +45,7 @@ public final class Advice {
                         FORCE_COST
                                 + "If the other managers are really down, and not just isolated by a network partition, force one"
                                 + HEAL_NOW;
-                    case DATA_AT_RISK, DATA_UNKNOWN ->
+                    case DATA_AT_RISK, DATA_UNKNOWN, SWARM_TOO_LARGE ->
                         "Bring the missing managers back if you can. "
                                 + FORCE_COST
                                 + "If the other managers are really down, and you accept that a service may start without its data, force one"

@@ -144,10 +144,7 @@ public final class DataFindings {
     private static Finding noPermanentPinFinding(String name, boolean recoveryCannotProtect, World world) {
         boolean isAutomatic = world.policy().forcesAutomatically();
         // "holdfast pin --all" skips entry points (such as DNS servers and reverse proxies) and finished jobs.
-        List<SwarmService> listed = world.workload().stream()
-                .flatMap(workload -> workload.services().stream())
-                .filter(service -> service.name().equals(name))
-                .toList();
+        Optional<SwarmService> listed = world.workload().flatMap(workload -> workload.findService(name));
         boolean isEntryPoint = listed.stream().anyMatch(PinCandidate::isEntryPoint);
         return Finding.of(FindingCode.SERVICE_NOT_PINNED, name)
                 .with("mustBeNamed", isEntryPoint || listed.stream().anyMatch(SwarmService::oneShot))

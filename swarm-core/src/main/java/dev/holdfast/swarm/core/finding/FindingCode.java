@@ -721,6 +721,14 @@ public enum FindingCode implements LabeledEnum {
 
     // Services
 
+    /** The Swarm has more services or tasks than Holdfast supports, so self-healing is suspended. */
+    SWARM_TOO_LARGE(error().is(NEEDS_PERSON).evidence(Evidence.ANY_MANAGER), """
+            title: The Swarm is too large for Holdfast
+            detail: It has more than {maxServices} services or more than {maxTasks} tasks, so Holdfast has stopped monitoring the services and has suspended self-healing. VIP failover still works.
+            step: sudo docker service ls   # then remove or scale down services; self-healing resumes by itself
+            resolved: The Swarm is within Holdfast's size limit again
+            """),
+
     /** A service is running fewer tasks than it should, or its tasks keep failing. */
     SERVICE_DEGRADED(
             error().is(SERVICE_FAULT, SHOWN_UNDER_CAUSE, EXPECTED_IN_RECOVERY)

@@ -4,7 +4,6 @@ import dev.holdfast.swarm.core.cluster.Placements;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
-import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.services.TaskCheck;
@@ -48,10 +47,9 @@ final class HostModePorts {
      * have their own VIP. Only replicated services are checked, not global services or jobs.
      */
     private static List<String> describeRemotePorts(SwarmSnapshot snapshot, Workload workload) {
-        var tasksOf = SwarmTask.byService(workload.tasks());
         Set<Integer> localPorts = workload.services().stream()
-                .filter(service ->
-                        tasksOf.apply(service).stream().anyMatch(task -> task.isWanted() && snapshot.isOwnTask(task)))
+                .filter(service -> workload.tasksOf(service).stream()
+                        .anyMatch(task -> task.isWanted() && snapshot.isOwnTask(task)))
                 .flatMap(service -> service.ports().stream())
                 .filter(SwarmService.PublishedPort::isHostModeTcp)
                 .map(SwarmService.PublishedPort::port)
@@ -64,8 +62,7 @@ final class HostModePorts {
                         || service.addressLabel().isPresent()) {
                     continue;
                 }
-                Workload serviceWorkload =
-                        new Workload(List.of(service), tasksOf.apply(service), /* includesEndedTasks= */ true);
+                Workload serviceWorkload = workload.only(service);
                 List<String> hosts = hostsRunning(serviceWorkload, snapshot);
                 boolean hasReplicas = service.replicas() > 0;
                 if (hasReplicas && !hosts.isEmpty() && constraintsAllowThisNode(service, serviceWorkload, snapshot)) {

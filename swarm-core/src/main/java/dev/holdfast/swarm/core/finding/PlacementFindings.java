@@ -174,20 +174,21 @@ final class PlacementFindings {
                         .filter(report -> report.isFromNode(node.id()))
                         .findFirst()
                         .flatMap(report -> report.containers().standaloneData());
-        return world.workload().stream()
-                .flatMap(workload -> workload.services().stream())
-                .anyMatch(service -> service.id().equals(serviceId)
-                        && dataKeys.filter(service::mountsAnyOf).isPresent());
+        return world.workload()
+                .flatMap(workload -> workload.findServiceById(serviceId))
+                .flatMap(service -> dataKeys.filter(service::mountsAnyOf))
+                .isPresent();
     }
 
     /** Returns whether the service is a periodic job, or is never restarted and has completed a run. */
     static boolean isJob(SwarmService spec, World world) {
         return spec.template().periodic()
                 || world.workload().stream()
-                        .filter(workload -> workload.services().stream()
-                                .anyMatch(listed -> listed.id().equals(spec.id()) && listed.oneShot()))
-                        .flatMap(workload -> workload.tasks().stream())
-                        .anyMatch(task -> task.serviceId().equals(spec.id()) && task.state() == TaskState.COMPLETE);
+                        .filter(workload -> workload.findServiceById(spec.id())
+                                .filter(SwarmService::oneShot)
+                                .isPresent())
+                        .flatMap(workload -> workload.tasksOf(spec).stream())
+                        .anyMatch(task -> task.state() == TaskState.COMPLETE);
     }
 
     /** Returns the constraints that bind the service to particular hosts: its pin, or else the user's constraints. */
@@ -209,8 +210,7 @@ final class PlacementFindings {
     /** Returns whether a task of the service is waiting out a long restart delay, as in a periodic job. */
     private static boolean isBetweenRuns(SwarmService spec, World world) {
         return world.workload().stream()
-                .flatMap(workload -> workload.tasks().stream())
-                .anyMatch(task ->
-                        task.state() == TaskState.WAITING && task.serviceId().equals(spec.id()));
+                .flatMap(workload -> workload.tasksOf(spec).stream())
+                .anyMatch(task -> task.state() == TaskState.WAITING);
     }
 }

@@ -5,6 +5,7 @@ import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
+import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.recovery.PendingTasks;
 import dev.holdfast.swarm.core.services.PortCheck;
 import dev.holdfast.swarm.core.services.ServiceHealth;
@@ -33,6 +34,11 @@ public final class ServiceFindings {
     private ServiceFindings() {}
 
     public static List<Finding> of(World world, String host) {
+        if (world.isSwarmTooLarge()) {
+            return List.of(Finding.of(FindingCode.SWARM_TOO_LARGE, Finding.SWARM)
+                    .with("maxServices", Workload.MAX_SERVICES)
+                    .with("maxTasks", Workload.MAX_TASKS));
+        }
         Optional<SwarmSnapshot> snapshot = world.docker().snapshot();
         Optional<ServiceHealth> health = ServiceHealth.of(world);
         if (snapshot.isEmpty() || health.isEmpty()) {
@@ -48,12 +54,14 @@ public final class ServiceFindings {
         Map<Key, List<CheckResult>> faultsByKey = Stream.concat(health.faults().stream(), health.unusedPorts().stream())
                 .collect(Collectors.groupingBy(
                         fault -> keyOf(fault, snapshot, world, host), LinkedHashMap::new, Collectors.toList()));
+        List<String> faultyHosts = hostsOf(
+                health.faults().stream().filter(ServiceFindings::isFaultOfHost).toList(), world);
         List<Finding> findings = new ArrayList<>();
-        faultsByKey.forEach((key, faults) -> findings.add(toFinding(key, faults, world)));
+        faultsByKey.forEach((key, faults) -> findings.add(toFinding(key, faults, faultyHosts, world)));
         return findings;
     }
 
-    private static Finding toFinding(Key key, List<CheckResult> faults, World world) {
+    private static Finding toFinding(Key key, List<CheckResult> faults, List<String> faultyHosts, World world) {
         String name = key.subject();
         Finding finding = Finding.of(key.code(), name)
                 .with(
@@ -78,7 +86,7 @@ public final class ServiceFindings {
                 finding.isAboutSwarm()
                         ? finding.with("listingFails", true)
                         : withMissingTasks(finding, faults, world).withOutage(!hasRunningTask(name, world));
-            case SERVICE_UNREACHABLE -> withFailingConnections(finding, faults, world);
+            case SERVICE_UNREACHABLE -> withFailingConnections(finding, faults, faultyHosts, world);
             default -> finding;
         };
     }
@@ -92,7 +100,8 @@ public final class ServiceFindings {
     }
 
     /** Adds where and how connections fail. The subject may also be a standalone container. */
-    private static Finding withFailingConnections(Finding finding, List<CheckResult> faults, World world) {
+    private static Finding withFailingConnections(
+            Finding finding, List<CheckResult> faults, List<String> faultyHosts, World world) {
         List<String> hosts = hostsOf(faults, world);
         long readyNodes = world.nodes().stream().filter(SwarmNode::isReady).count();
         // Only the probes of published ports have a node, and only they show that clients are affected.
@@ -104,7 +113,7 @@ public final class ServiceFindings {
                         "nameUnresolved",
                         faults.stream().anyMatch(fault -> fault.kind() == CheckResult.Kind.SERVICE_NAME))
                 .with("noReply", faults.stream().anyMatch(fault -> fault.kind() == CheckResult.Kind.FORWARDING))
-                .failingOn(findHostsOnPath(finding.subject(), faults, world))
+                .failingOn(findHostsOnPath(finding.subject(), faults, faultyHosts, world))
                 .withOutage(failsAtPublishedPort && !PortCheck.answersAnywhere(finding.subject(), world));
     }
 
@@ -121,16 +130,12 @@ public final class ServiceFindings {
     }
 
     private static Stream<SwarmService> servicesNamed(String name, World world) {
-        return world.workload().stream()
-                .flatMap(workload -> workload.services().stream())
-                .filter(service -> service.name().equals(name));
+        return world.workload().flatMap(workload -> workload.findService(name)).stream();
     }
 
     private static List<SwarmTask> tasksOf(SwarmService service, World world) {
         // The service comes from the workload, so the workload is known.
-        return world.workloadWithHealth().orElseThrow().tasks().stream()
-                .filter(task -> task.serviceId().equals(service.id()))
-                .toList();
+        return world.withHealth(world.workload().orElseThrow().only(service)).tasks();
     }
 
     /** Returns whether the service is not meant to run all the time. One that publishes a port is a server. */
@@ -187,15 +192,12 @@ public final class ServiceFindings {
     }
 
     /** Returns the hosts whose network could explain why clients cannot reach the service. */
-    private static List<String> findHostsOnPath(String name, List<CheckResult> faults, World world) {
+    private static List<String> findHostsOnPath(
+            String name, List<CheckResult> faults, List<String> faultyHosts, World world) {
         List<String> failing = hostsOf(faults, world);
         if (!usesMesh(name, world)) {
             // If a host-mode port also fails on a healthy host, the fault lies with the service and not with the hosts.
-            List<CheckResult> hostFaults = ServiceHealth.of(world).stream()
-                    .flatMap(health -> health.faults().stream())
-                    .filter(ServiceFindings::isFaultOfHost)
-                    .toList();
-            return hostsOf(hostFaults, world).containsAll(failing) ? failing : List.of();
+            return faultyHosts.containsAll(failing) ? failing : List.of();
         }
         // A service that refuses connections everywhere is at fault itself, because the packets do arrive.
         if (faults.stream().allMatch(fault -> fault.kind() == CheckResult.Kind.PORT)

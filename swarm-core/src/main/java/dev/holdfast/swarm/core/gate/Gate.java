@@ -10,6 +10,7 @@ import dev.holdfast.swarm.core.data.DataSafety;
 import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.plan.RequiredPolicy;
 import dev.holdfast.swarm.core.quarantine.Decision;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.time.Timed;
@@ -63,7 +64,7 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
     public enum Check {
         /** The rule has proposed the action throughout its grace period. */
         GRACE,
-        /** The configuration does not disable the action. */
+        /** Neither the configuration nor the size of the Swarm disables the action. */
         SWITCH,
         /** The action is within its rate limit and is not backing off. */
         LIMIT,
@@ -208,6 +209,10 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
     }
 
     private static Optional<Plan> checkEnabled(Plan.Act proposal, World world) {
+        // As under the observe policy, an operator's request still runs, and so do the remaining steps of a procedure.
+        if (world.isSwarmTooLarge() && proposal.requiredPolicy() != RequiredPolicy.ANY) {
+            return Optional.of(new Plan.Refuse(Reason.SWARM_TOO_LARGE));
+        }
         boolean chosenByOperator =
                 world.quarantine().decision().filter(Decision::isByOperator).isPresent();
         if (Set.of(Action.LEAVE, Action.JOIN, Action.ABORT_JOIN).contains(proposal.action())

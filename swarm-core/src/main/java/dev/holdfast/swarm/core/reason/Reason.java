@@ -20,6 +20,7 @@ public enum Reason implements LabeledEnum {
     INTERNAL_ERROR("an internal error occurred; please report this bug in Holdfast"),
     LIMIT_REACHED("this action has reached its hourly rate limit"),
     OTHER_HOST_ACTING("another host is changing the Swarm, and only one may do so at a time"),
+    SWARM_TOO_LARGE("the Swarm has more services or tasks than Holdfast supports, so self-healing is suspended"),
     AGENT_INCOMPATIBLE(
             "another manager's agent sends reports that this version cannot read; install the same version of Holdfast on all hosts"),
     UNKNOWN("the reason comes from a newer version of Holdfast and is unknown to this one"),

@@ -14,6 +14,9 @@ import dev.holdfast.swarm.core.world.TaskMap;
 import dev.holdfast.swarm.core.world.World;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /**
  * Finds the stateful services that must wait for their host, because Swarm would otherwise restart them on another host
@@ -30,6 +33,18 @@ import java.util.Optional;
  */
 final class LostHostPins {
 
+    /** The IDs of the nodes that are lost, and of those that are returning. They are the same for every service. */
+    private record Absences(Set<String> lost, Set<String> returning) {
+        static Absences of(World world) {
+            return new Absences(
+                    idsOf(node -> NodeLoss.isLost(node, world), world), idsOf(node -> isReturning(node, world), world));
+        }
+
+        private static Set<String> idsOf(Predicate<SwarmNode> test, World world) {
+            return world.nodes().stream().filter(test).map(SwarmNode::id).collect(Collectors.toSet());
+        }
+    }
+
     private LostHostPins() {}
 
     /** Returns the pins that are missing now. */
@@ -39,28 +54,30 @@ final class LostHostPins {
             return List.of();
         }
         TaskMap taskMap = world.persistentState().taskMap();
+        Absences absences = Absences.of(world);
         return DataRisk.findAll(taskMap).stream()
                 .filter(risk -> risk.shouldPin(taskMap) && !risk.spec().isPinReleased())
-                .flatMap(risk -> findPin(risk, workload, world).stream())
+                .flatMap(risk -> findPin(risk, absences, workload, world).stream())
                 .toList();
     }
 
-    private static Optional<ServicePin> findPin(DataRisk risk, Workload workload, World world) {
+    private static Optional<ServicePin> findPin(DataRisk risk, Absences absences, Workload workload, World world) {
         ServiceHomes homes = world.transientState().serviceHomes();
         return risk.pin()
                 .map(pin -> homes.redirect(pin, world))
                 .filter(pin -> !risk.spec().isDataAbandonedOn(pin.host()))
                 .filter(pin -> homes.isWaitingFor(pin, world)
-                        || (hasLostHost(risk, pin.host(), workload, world) && !isEntryPoint(risk, workload)));
+                        || (hasLostHost(risk, pin.host(), absences, workload, world) && !isEntryPoint(risk, workload)));
     }
 
     private static boolean isEntryPoint(DataRisk risk, Workload workload) {
         // The task map keeps neither the ports nor the claim to a VIP.
-        return workload.services().stream()
-                .anyMatch(service -> service.id().equals(risk.spec().id()) && PinCandidate.isEntryPoint(service));
+        return workload.findServiceById(risk.spec().id())
+                .filter(PinCandidate::isEntryPoint)
+                .isPresent();
     }
 
-    private static boolean hasLostHost(DataRisk risk, String host, Workload workload, World world) {
+    private static boolean hasLostHost(DataRisk risk, String host, Absences absences, Workload workload, World world) {
         TaskMap taskMap = world.persistentState().taskMap();
         // A host that has rejoined the Swarm has two nodes for a while, and the old one stays Down.
         List<SwarmNode> nodes = nodesOf(host, world);
@@ -71,10 +88,12 @@ final class LostHostPins {
         if (nodes.isEmpty() || movedByOperator || !risk.mayMove(taskMap)) {
             return false;
         }
-        if (nodes.stream().allMatch(node -> NodeLoss.isLost(node, world))) {
+        if (nodes.stream().map(SwarmNode::id).allMatch(absences.lost()::contains)) {
             return nodes.stream().noneMatch(SwarmNode::isReady) || !NodeLoss.mayHaveLostLeader(world);
         }
-        return nodes.stream().anyMatch(node -> hasLostTaskInRestart(risk, node, workload, world));
+        return nodes.stream()
+                .filter(node -> absences.returning().contains(node.id()))
+                .anyMatch(node -> hasLostTaskInRestart(risk, node, workload, world));
     }
 
     /**
@@ -82,14 +101,10 @@ final class LostHostPins {
      * too, but they have nothing to do with the host.
      */
     private static boolean hasLostTaskInRestart(DataRisk risk, SwarmNode node, Workload workload, World world) {
-        if (!isReturning(node, world)
-                || risk.spec().updating()
-                || risk.spec().template().periodic()) {
+        if (risk.spec().updating() || risk.spec().template().periodic()) {
             return false;
         }
-        List<SwarmTask> tasks = workload.tasks().stream()
-                .filter(task -> task.serviceId().equals(risk.spec().id()))
-                .toList();
+        List<SwarmTask> tasks = workload.tasksOf(risk.spec());
         TaskMap taskMap = world.persistentState().taskMap();
         boolean isMoving = tasks.stream()
                 .filter(SwarmTask::isWanted)

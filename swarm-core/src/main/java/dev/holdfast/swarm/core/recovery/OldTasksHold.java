@@ -115,8 +115,7 @@ final class OldTasksHold {
                 .map(SwarmTask::serviceId)
                 .filter(id -> world.runningServicesOn(node).orElse(Set.of()).contains(id))
                 // If the service already has a new task on the node, the container may belong to that one.
-                .filter(id -> workload.tasks().stream()
-                        .noneMatch(task -> task.serviceId().equals(id) && task.isOn(node.id()) && task.mayRun()))
+                .filter(id -> workload.tasksOf(id).stream().noneMatch(task -> task.isOn(node.id()) && task.mayRun()))
                 .anyMatch(Writers.of(world)::isWriter);
     }
 

@@ -58,10 +58,9 @@ public final class PendingTasks {
 
     /** Returns whether a new task of the service could start on the node, and the service runs no task there yet. */
     private static boolean fits(SwarmService service, SwarmNode node, World world) {
-        Placements placements = Placements.of(world.workload().orElseThrow(), List.of(node));
+        Placements placements = Placements.ofService(service, world.workload().orElseThrow(), List.of(node));
         return placements.services().stream()
-                .filter(placed ->
-                        placed.spec().equals(service) && !placed.nodeIds().contains(node.id()))
+                .filter(placed -> !placed.nodeIds().contains(node.id()))
                 .anyMatch(placed -> placements
                         .findUnmetRequirement(placed, placements.nodes().getFirst())
                         .isEmpty());

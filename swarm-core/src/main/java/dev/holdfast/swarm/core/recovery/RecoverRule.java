@@ -2,7 +2,6 @@ package dev.holdfast.swarm.core.recovery;
 
 import dev.holdfast.swarm.core.cluster.DaemonInfo;
 import dev.holdfast.swarm.core.cluster.StandaloneContainer;
-import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.RequiredPolicy;
@@ -89,7 +88,7 @@ public final class RecoverRule implements Rule {
         return world.workload().stream()
                 .anyMatch(workload -> workload.services().stream()
                         .filter(service -> service.ports().stream().anyMatch(port -> !port.ingress()))
-                        .map(SwarmTask.byService(workload.tasks()))
+                        .map(workload::tasksOf)
                         .flatMap(List::stream)
                         .filter(task -> task.nodeId().equals(world.nodeId()))
                         .anyMatch(task -> task.isWanted() && !task.onOverlay()));

@@ -30,10 +30,9 @@ public final class RequeueTasksRule implements Rule {
         if (workload == null) {
             return Plan.nothingToDo();
         }
-        var tasksOf = SwarmTask.byService(workload.tasks());
         List<Plan.Act> actions = new ArrayList<>();
         for (SwarmService service : workload.services()) {
-            List<SwarmTask> tasks = tasksOf.apply(service);
+            List<SwarmTask> tasks = workload.tasksOf(service);
             // Any change to the service resumes a paused rolling update, which would replace the running tasks too.
             boolean mayResumeUpdate = service.updating() && tasks.stream().anyMatch(SwarmTask::isRunning);
             if (service.template().constraints().contains(SwarmService.REQUEUE_CONSTRAINT)) {

@@ -45,13 +45,13 @@ public final class StartServiceRule implements Rule {
             // The recovery may still drain this node or restart Docker, which would stop the service again.
             return new Plan.Wait(Reason.STALE_EVIDENCE, "the recovery is still in progress", world.now());
         }
-        var tasksOf = SwarmTask.byService(workload.tasks());
         List<Plan.Act> actions = new ArrayList<>();
         for (SwarmService service : workload.services()) {
-            List<SwarmTask> tasks = tasksOf.apply(service);
-            boolean startDue = stoppedBy.entrySet().stream()
-                    .filter(stop -> tasks.contains(stop.getKey()) && !mayBeMissingDependency(stop.getKey(), workload))
-                    .anyMatch(stop -> Recovery.isStartDue(service, stop.getValue(), world));
+            List<SwarmTask> tasks = workload.tasksOf(service);
+            boolean startDue = tasks.stream()
+                    .filter(task -> stoppedBy.containsKey(task) && !mayBeMissingDependency(task, workload))
+                    .map(stoppedBy::get)
+                    .anyMatch(stop -> Recovery.isStartDue(service, stop, world));
             if (startDue && StoppedTasks.mayStart(service, tasks, stoppedBy.keySet())) {
                 actions.add(new Plan.Act(
                         new Operation.StartService(service.id()),
@@ -116,7 +116,7 @@ public final class StartServiceRule implements Rule {
         }
         return workload.services().stream()
                 .filter(SwarmService::localData)
-                .map(SwarmTask.byService(workload.tasks()))
+                .map(workload::tasksOf)
                 .flatMap(List::stream)
                 .anyMatch(other -> other.desiredState() == TaskState.RUNNING && !other.isRunning());
     }

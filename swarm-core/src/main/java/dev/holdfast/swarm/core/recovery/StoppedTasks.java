@@ -39,9 +39,12 @@ public final class StoppedTasks {
         Map<String, ActionHistory.Entry> entriesByTaskId = Recovery.stopsByTaskId(world);
 
         Optional<ActionHistory.Entry> force = Recovery.afterLastForce(world).map(Recovery::forceEntry);
+        if (entriesByTaskId.isEmpty() && force.isEmpty()) {
+            return Map.of();
+        }
         var slotOf = SwarmTask.bySlot(tasks);
         Map<SwarmTask, ActionHistory.Entry> unreplaced = new HashMap<>();
-        for (SwarmTask task : tasks) {
+        for (SwarmTask task : tasks.stream().filter(StoppedTasks::hasEnded).toList()) {
             List<SwarmTask> slot = slotOf.apply(task);
             // Timestamps come from the clocks of different hosts, so an earlier task that Swarm has shut down may look
             // newer than the task that this agent stopped. Such tasks are left out of the comparison.
@@ -50,7 +53,7 @@ public final class StoppedTasks {
             List<SwarmTask> otherTasks = slot.stream()
                     .filter(other -> !completedWhenAgentStoppedIt || !wasDrained(other))
                     .toList();
-            if (hasEnded(task) && isLastInSlot(task, otherTasks) && !awaitsNextRun(slot, entriesByTaskId.keySet())) {
+            if (isLastInSlot(task, otherTasks) && !awaitsNextRun(slot, entriesByTaskId.keySet())) {
                 findStoppingAction(task, slot, entriesByTaskId, force).ifPresent(entry -> unreplaced.put(task, entry));
             }
         }

@@ -6,7 +6,9 @@ import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.world.TaskMap;
 import dev.holdfast.swarm.core.world.World;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -23,10 +25,12 @@ public final class Writers {
 
     private final TaskMap taskMap;
     private final Workload workload;
+    private final Map<String, SwarmService> savedById = new HashMap<>();
 
     private Writers(TaskMap taskMap, Workload workload) {
         this.taskMap = taskMap;
         this.workload = workload;
+        taskMap.services().forEach(service -> savedById.put(service.spec().id(), service.spec()));
     }
 
     public static Writers of(World world) {
@@ -78,8 +82,6 @@ public final class Writers {
      * local on the hosts that run it.
      */
     private Optional<SwarmService> findService(String id) {
-        return Stream.concat(taskMap.services().stream().map(TaskMap.Service::spec), workload.services().stream())
-                .filter(service -> service.id().equals(id))
-                .findFirst();
+        return Optional.ofNullable(savedById.get(id)).or(() -> workload.findServiceById(id));
     }
 }

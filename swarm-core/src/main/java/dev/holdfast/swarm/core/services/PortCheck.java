@@ -163,10 +163,13 @@ public record PortCheck(String service, PublishedPort port, SwarmNode node, Endp
 
     /** Returns whether a probe has reached the service at any of its ports. */
     public static boolean answersAnywhere(String service, World world) {
-        return world.workload().stream()
+        return world
+                .workload()
+                .flatMap(workload -> workload.findService(service).map(workload::only))
+                .stream()
                 .flatMap(workload -> listAll(world, world.docker().snapshot().orElseThrow(), workload).stream())
-                .anyMatch(check -> check.service().equals(service)
-                        && check.outcome(world).filter(PortOutcome::answers).isPresent());
+                .anyMatch(check ->
+                        check.outcome(world).filter(PortOutcome::answers).isPresent());
     }
 
     public boolean canBeProbed() {

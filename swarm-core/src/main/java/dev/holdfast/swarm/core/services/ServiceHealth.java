@@ -95,13 +95,14 @@ public record ServiceHealth(
 
     /**
      * Returns a fault if Docker has not listed the services for too long. A change of the nodes restarts the
-     * timeout.
+     * timeout. A Swarm that is too large has a finding of its own.
      */
     private static Optional<ServiceHealth> withoutServiceList(World world, SwarmSnapshot snapshot) {
         StableSince stableSince = world.transientState().stableSince();
         Timestamp lastListed = stableSince.runningServices().receivedAt();
         Timestamp nodesChanged = stableSince.readyNodes().unchangedSince();
-        if (Timestamp.later(lastListed, nodesChanged).isYoungerThan(SERVICE_LIST_TIMEOUT, world.now())) {
+        if (world.isSwarmTooLarge()
+                || Timestamp.later(lastListed, nodesChanged).isYoungerThan(SERVICE_LIST_TIMEOUT, world.now())) {
             return Optional.empty();
         }
         String text = "Docker fails to list the services or their tasks, so they are not monitored";
@@ -213,10 +214,12 @@ public record ServiceHealth(
         return faults.stream().noneMatch(fault -> fault.kind() == Kind.LIST);
     }
 
-    public boolean keepsFailing(String service) {
+    /** Returns the names of the services that are in a crash loop. */
+    public Set<String> crashingServices() {
         return faults.stream()
-                .anyMatch(fault ->
-                        fault.kind() == Kind.CRASH_LOOP && fault.service().equals(Optional.of(service)));
+                .filter(fault -> fault.kind() == Kind.CRASH_LOOP)
+                .flatMap(fault -> fault.service().stream())
+                .collect(Collectors.toSet());
     }
 
     /** Describes each service that lacks running tasks, for example {@code web has 1/2 replicas running}. */

@@ -44,13 +44,12 @@ public final class TaskCheck {
     /** Returns one result for each service that should have tasks, and for each job that fails. */
     public static List<CheckResult> checkAll(World world, SwarmSnapshot snapshot, Workload workload) {
         TaskStates states = TaskStates.of(world, snapshot, workload);
-        var tasksOf = SwarmTask.byService(workload.tasks());
         return workload.services().stream()
                 // Without the ended tasks, a service that has completed would look like one whose task is missing.
-                .filter(service ->
-                        workload.includesEndedTasks() || !tasksOf.apply(service).isEmpty())
-                .flatMap(service -> checkAwaitedNode(service, tasksOf.apply(service), world)
-                        .or(() -> new TaskCheck(service, tasksOf.apply(service), states)
+                .filter(service -> workload.includesEndedTasks()
+                        || !workload.tasksOf(service).isEmpty())
+                .flatMap(service -> checkAwaitedNode(service, workload.tasksOf(service), world)
+                        .or(() -> new TaskCheck(service, workload.tasksOf(service), states)
                                 .result(world.hasLeftoverContainer(service.id())))
                         .stream())
                 .toList();
@@ -65,9 +64,8 @@ public final class TaskCheck {
                 .filter(task -> task.lacksFirewallChain() && task.hasFailedSince(now.minus(TaskHistory.FAILURE_WINDOW)))
                 .filter(failed -> !TaskHistory.hasRunSince(
                         failed,
-                        workload.tasks().stream()
-                                .filter(task -> task.serviceId().equals(failed.serviceId())
-                                        && task.nodeId().equals(failed.nodeId()))))
+                        workload.tasksOf(failed.serviceId()).stream()
+                                .filter(task -> task.nodeId().equals(failed.nodeId()))))
                 .flatMap(task -> task.nodeId().stream())
                 .distinct()
                 .map(node -> CheckResult.ofNode(

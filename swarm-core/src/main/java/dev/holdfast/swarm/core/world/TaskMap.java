@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -163,10 +164,23 @@ public record TaskMap(
         return nodes.containsKey(host) ? "node.id==" + host : SwarmService.constraintFor(host);
     }
 
+    /** Looks up a service by binary search. */
     public Optional<Service> findService(String name) {
-        return services.stream()
-                .filter(service -> service.spec().name().equals(name))
-                .findFirst();
+        int low = 0;
+        int high = services.size();
+        while (low < high) {
+            int middle = (low + high) >>> 1;
+            int order = services.get(middle).spec().name().compareTo(name);
+            if (order == 0) {
+                return Optional.of(services.get(middle));
+            }
+            if (order < 0) {
+                low = middle + 1;
+            } else {
+                high = middle;
+            }
+        }
+        return Optional.empty();
     }
 
     public Optional<SwarmService> findServiceById(String id) {
@@ -205,6 +219,13 @@ public record TaskMap(
         }
         SwarmSnapshot snapshot = world.docker().snapshotWithLeader().orElse(null);
         Workload workload = world.successfulResult(new Query.ListServices()).orElse(null);
+        if (world.isSwarmTooLarge()) {
+            // The saved placement goes stale from now on. Forget it, so that not even a restarted agent relies on it.
+            Map<String, Node> knownNodes = snapshot == null
+                    ? nodes
+                    : buildNodes(snapshot.nodes(), world.now().wall());
+            return new TaskMap(Optional.empty(), knownNodes, List.of(), dataNodes);
+        }
         if (snapshot == null || snapshot.nodes().isEmpty() || workload == null) {
             return this;
         }
@@ -217,7 +238,7 @@ public record TaskMap(
         List<Service> newServices = withNewNodes.buildServices(workload, snapshot, world);
         Map<String, DataNodes> newDataNodes = new TreeMap<>(dataNodesOfRemovedServices(workload));
         newDataNodes.putAll(buildDataNodes(workload, newServices, withNewNodes));
-        TaskMap next = new TaskMap(snapshot.nodeId(), newNodes, newServices, newDataNodes);
+        TaskMap next = new TaskMap(snapshot.nodeId(), newNodes, newServices, new LinkedHashMap<>(newDataNodes));
         return next.equals(this) ? this : next;
     }
 
@@ -267,13 +288,12 @@ public record TaskMap(
         Map<String, Map<String, DataLocation>> reports = dataLocations(world);
         Map<String, Service> previousById = new HashMap<>();
         services.forEach(service -> previousById.put(service.spec().id(), service));
-        var tasksOf = SwarmTask.byService(workload.tasks());
         boolean thisNodeIsActive = snapshot.self().filter(SwarmNode::isActive).isPresent();
 
         List<Service> result = new ArrayList<>();
         for (Placements.Service placed : placements.services()) {
             SwarmService spec = placed.spec();
-            List<SwarmTask> tasks = tasksOf.apply(spec);
+            List<SwarmTask> tasks = workload.tasksOf(spec);
             Set<String> runningOn = Set.copyOf(placed.nodeIds());
             Optional<Service> previous = Optional.ofNullable(previousById.get(spec.id()));
             Optional<Set<String>> eligibleNodes = Optional.ofNullable(eligibleNodesById.get(spec.id()));
@@ -423,10 +443,6 @@ public record TaskMap(
             hasLocalDataById.put(service.spec().id(), service.spec().localData());
         }
         Map<String, String> newHostNames = mapHostNamesTo(withNewNodes);
-        List<SwarmTask> tasksOnListedNodes = workload.tasks().stream()
-                .filter(task -> task.isOnAnyOf(withNewNodes.nodes.keySet()))
-                .toList();
-        var tasksOf = SwarmTask.byService(tasksOnListedNodes);
 
         Map<String, DataNodes> result = new TreeMap<>();
         for (SwarmService spec : workload.services()) {
@@ -440,7 +456,9 @@ public record TaskMap(
                         spec.name(),
                         previous.update(
                                 spec,
-                                tasksOf.apply(spec),
+                                workload.tasksOf(spec).stream()
+                                        .filter(task -> task.isOnAnyOf(withNewNodes.nodes.keySet()))
+                                        .toList(),
                                 task -> withNewNodes.hostOf(task.nodeId().orElseThrow())));
             }
         }

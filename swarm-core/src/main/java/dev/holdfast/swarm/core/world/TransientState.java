@@ -38,6 +38,7 @@ import java.util.stream.Collectors;
  *     last reported a running service container
  * @param serviceHomes where each stateful service belonged before the latest listing
  * @param slowStarts how long tasks have been starting without ever running
+ * @param swarmTooLarge see {@link World#isSwarmTooLarge}
  */
 public record TransientState(
         Timestamp startedAt,
@@ -57,7 +58,8 @@ public record TransientState(
         boolean droppedFromGossip,
         Map<String, Timestamp> seenWithContainers,
         ServiceHomes serviceHomes,
-        SlowStarts slowStarts) {
+        SlowStarts slowStarts,
+        boolean swarmTooLarge) {
 
     static TransientState initial(Timestamp now) {
         return new TransientState(
@@ -78,7 +80,8 @@ public record TransientState(
                 /* droppedFromGossip= */ false,
                 Map.of(),
                 ServiceHomes.initial(now),
-                SlowStarts.EMPTY);
+                SlowStarts.EMPTY,
+                /* swarmTooLarge= */ false);
     }
 
     /** Returns when a rule began to propose the action, or {@code now} if the proposal is new. */
@@ -113,7 +116,8 @@ public record TransientState(
                 listsGossip ? isStillDropped(world.gossip()) : droppedFromGossip,
                 listsServices ? updateSeenWithContainers(world) : seenWithContainers,
                 listsServices ? serviceHomes.update(world) : serviceHomes,
-                listsServices ? slowStarts.update(world) : slowStarts);
+                listsServices ? slowStarts.update(world) : slowStarts,
+                world.isSwarmTooLarge());
     }
 
     /**

@@ -2,6 +2,7 @@ package dev.holdfast.swarm.core.world;
 
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.ClusterFacts;
+import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.Gossip;
 import dev.holdfast.swarm.core.cluster.Manager;
@@ -204,6 +205,21 @@ public record World(
         return nodeId().flatMap(this::node);
     }
 
+    /**
+     * Returns whether this manager has found more services or tasks than Holdfast supports. Only a complete listing
+     * ends that state, so it outlasts the loss of the leader.
+     */
+    public boolean isSwarmTooLarge() {
+        if (docker.is(SwarmState.WORKER) || docker.is(SwarmState.INACTIVE)) {
+            return false;
+        }
+        return switch (result(new Query.ListServices()).orElse(null)) {
+            case ApiReply.Ok<Workload> _ -> false;
+            case ApiReply.Failed<Workload> failed when failed.fault() == ConnectionFault.SWARM_TOO_LARGE -> true;
+            case null, default -> transientState.swarmTooLarge();
+        };
+    }
+
     /** Returns the services and their tasks, if there is a leader and they have been listed. */
     public Optional<Workload> workload() {
         return hasLeader() ? successfulResult(new Query.ListServices()) : Optional.empty();
@@ -217,10 +233,15 @@ public record World(
      * election, the node reports the task as running at once ({@code controller.Start} in Moby).
      */
     public Optional<Workload> workloadWithHealth() {
+        return workload().map(this::withHealth);
+    }
+
+    /** Corrects a part of the workload as {@link #workloadWithHealth} does. */
+    public Workload withHealth(Workload workload) {
         Set<String> unready = new HashSet<>(TaskContainer.unreadyTaskIds(containers()));
         peerReports(HEALTH_REPORT_MAX_AGE)
                 .forEach(report -> unready.addAll(report.containers().unreadyTasks()));
-        return workload().map(workload -> workload.withStartingTasks(unready));
+        return workload.withStartingTasks(unready);
     }
 
     /** Returns the service containers on this host, or an empty list if Docker has not listed them. */

@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.holdfast.swarm.core.WorldBuilder;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.Availability;
+import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.OwnNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
@@ -290,6 +291,15 @@ class GateTest {
                         builder -> builder.withLeader(leader(1), worker(2))
                                 .stub(new Query.ListServices(), new ApiReply.Refused<>(500, "internal server error"))
                                 .runSeconds(1)),
+                new Row(
+                        "refuses a repair in a Swarm that is too large",
+                        Check.SWITCH,
+                        proposing(REMOVE),
+                        "refuse swarm-too-large",
+                        builder -> builder.stub(
+                                        new Query.ListServices(),
+                                        new ApiReply.Failed<>(ConnectionFault.SWARM_TOO_LARGE, ""))
+                                .runSeconds(16)),
                 new Row(
                         "waits while another manager restarts",
                         Check.TURN,

@@ -1,0 +1,119 @@
+package dev.holdfast.lab;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.lab.MockSwarm.Size;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
+
+/** Runs agents with the default heap beside a {@link MockSwarm} that is at the size limit, or far above it. */
+@EndToEnd
+@Tag("soak")
+@Isolated
+class LargeSwarmSoakTest {
+    private static final String TOO_LARGE = "swarm-too-large";
+    private static final Size SMALL = new Size(20, 1, 1);
+
+    /** The most services and tasks that Holdfast supports, with Docker's default task history. */
+    private static final Size AT_LIMIT = new Size(5_000, 2, 5);
+
+    @Test
+    void keepsVipBesideOversizedSwarm(Lab lab) {
+        List<Host> hosts = List.of(lab.host("a"), lab.host("b"), lab.host("c"));
+        MockSwarm swarm = new MockSwarm(hosts, SMALL);
+        List<AgentProcess> agents =
+                hosts.stream().map(host -> start(host, swarm, lab)).toList();
+        lab.awaitSoleOwner(hosts.getFirst(), AgentCluster.VIP, Await.LIMIT);
+        agents.forEach(agent -> awaitServices(agent, SMALL.services()));
+        VipWatch vip = lab.watch(AgentCluster.VIP);
+
+        swarm.resize(new Size(20_000, 1, 1));
+
+        agents.forEach(agent -> Await.until(
+                "the finding on " + agent.host(),
+                Await.LIMIT,
+                () -> agent.status().path("problems").findValuesAsText("code").contains(TOO_LARGE)));
+        Await.holdsFor(
+                "all agents to keep running",
+                Duration.ofMinutes(5),
+                () -> agents.stream().allMatch(agent -> agent.process().isAlive()));
+        assertThat(vip.ownerships()).singleElement().satisfies(ownership -> {
+            assertThat(ownership.host()).isEqualTo(hosts.getFirst());
+            assertThat(ownership.to()).isEmpty();
+        });
+        for (AgentProcess agent : agents) {
+            awaitOutput(agent, TOO_LARGE, "status");
+            assertThat(agent.problems()).doesNotContain("service-degraded", "host-slow", "host-unreachable");
+        }
+
+        swarm.resize(SMALL);
+
+        agents.forEach(agent -> awaitServices(agent, SMALL.services()));
+        assertThat(agents.getFirst().problems()).doesNotContain(TOO_LARGE);
+    }
+
+    @Test
+    void worksAtSizeLimit(Lab lab) {
+        List<Host> hosts = List.of(lab.host("a"), lab.host("b"), lab.host("c"));
+        // The gateway is the witness for the forced recovery.
+        lab.gateway();
+        MockSwarm swarm = new MockSwarm(hosts, AT_LIMIT);
+        AgentProcess agent = start(hosts.getFirst(), swarm, lab);
+        awaitServices(agent, AT_LIMIT.services());
+        awaitOutput(agent, "service-not-pinned", "status");
+        awaitOutput(agent, "customer-1001_database", "whatif", "--lose", "c");
+
+        // A third of the services go down with their host, and need a pin.
+        swarm.setReadyHosts(2);
+        Await.until("a pin", Await.LIMIT, () -> agent.log().contains("customer-1001_database"));
+        Await.until("the lost node", Await.LIMIT, () -> agent.problems().contains("node-down"));
+        awaitOutput(agent, "customer-2_database is not running", "status");
+        assertThat(agent.cluster().at("/agents/0/status").toString())
+                .as("a report that peers accept")
+                .hasSizeLessThan(512 << 10);
+
+        // Without a leader, the restarted agent knows the services only from its state directory.
+        swarm.setReadyHosts(1);
+        assertThat(agent.terminate()).isZero();
+        agent.restart();
+        awaitServices(agent, AT_LIMIT.services());
+        Await.until(
+                "a forced recovery",
+                Await.LIMIT.multipliedBy(2),
+                () -> swarm.changes().contains("POST /swarm/init"));
+        assertThat(agent.process().isAlive()).isTrue();
+    }
+
+    /** Repeats the command, because it may time out on a machine that is busy with other tests. */
+    private static void awaitOutput(AgentProcess agent, String expected, String... command) {
+        Await.until(
+                expected + " in the output of " + command[0],
+                Await.LIMIT,
+                () -> agent.tryCommand(command).out().contains(expected));
+    }
+
+    private static void awaitServices(AgentProcess agent, int count) {
+        Await.untilEqual(
+                "the services that " + agent.host() + " knows",
+                Await.LIMIT,
+                () -> {
+                    var list = agent.status().path("serviceList");
+                    return list.path("services").size() + list.path("omitted").asInt();
+                },
+                count);
+    }
+
+    private static AgentProcess start(Host host, MockSwarm swarm, Lab lab) {
+        String config = """
+                holdfast {
+                  node = %s
+                  vrrp.instances.VI_1 { interface = eth0, virtual-router-id = 51, priority = %d, addresses = ["%s/24"] }
+                  swarm { docker-host = "%s", heal.restart-docker = ["/bin/false"] }
+                }""".formatted(
+                        host.name(), 200 - 10 * lab.hosts().indexOf(host), AgentCluster.VIP, swarm.serve(host, lab));
+        return AgentProcess.start(host, config + AgentCluster.sameSecret(host));
+    }
+}
