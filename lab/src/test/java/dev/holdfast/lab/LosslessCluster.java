@@ -76,7 +76,7 @@ final class LosslessCluster {
         machines = new Machines(swarm, FailoverTool.HOLDFAST);
         for (String service :
                 Stream.concat(Stream.of(CATALOG), homes.keySet().stream()).toList()) {
-            Stream.of(near, far).forEach(client -> clients.add(new RecordingClient(client, service)));
+            Stream.of(near, far).forEach(client -> clients.add(new RecordingClient(client, service, protocolOf(service))));
         }
         clients.forEach(lab::closeWithLab);
         awaitDatabasesKnown();
@@ -185,7 +185,7 @@ final class LosslessCluster {
                         date >>/data/starts
                         cat >/www/cgi-bin/write <<'END'
                         #!/bin/sh
-                        echo "$$QUERY_STRING" >>/data/writes && printf '\\r\\n%%s' "$$QUERY_STRING"
+                        echo "$$QUERY_STRING" >>/data/writes && printf '\\r\\n%5$s %%s' "$$QUERY_STRING"
                         END
                         chmod +x /www/cgi-bin/write
                         exec httpd -f -h /www
@@ -195,7 +195,12 @@ final class LosslessCluster {
                     deploy: { endpoint_mode: dnsrr }
                 networks: { backend: { external: true } }
                 volumes: { data: {} }
-                """.formatted(service, Dockerd.IMAGE, version, volume);
+                """.formatted(service, Dockerd.IMAGE, version, volume, protocolOf(service));
+    }
+
+    /** All databases speak one protocol, so one of them would acknowledge a write that was meant for another. */
+    private String protocolOf(String service) {
+        return homes.containsKey(service) ? "database" : "web";
     }
 
     /** Returns a service as a manager sees it. Each service has a stack of the same name. */
@@ -379,7 +384,9 @@ final class LosslessCluster {
                 assertThat(lost).as("the lost writes to %s", client).isEmpty();
             }
         }
-        note("the Swarm is whole, with the changes " + secrets + " and all " + writes + " writes");
+        note("the Swarm is whole, with the changes " + secrets + " and all " + writes + " writes; "
+                + clients.stream().mapToInt(RecordingClient::misdirected).sum()
+                + " requests reached another kind of service through a duplicate overlay address");
     }
 
     void assertNoDatabaseMoved() {

@@ -1,5 +1,6 @@
 package dev.holdfast.lab;
 
+import java.util.concurrent.atomic.AtomicInteger;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -17,13 +18,16 @@ final class RecordingClient implements AutoCloseable {
 
     private final Host host;
     private final String service;
+    private final String protocol;
+    private final AtomicInteger misdirected = new AtomicInteger();
     private final Queue<Receipt> receipts = new ConcurrentLinkedQueue<>();
     private volatile boolean running = true;
 
     private record Receipt(String request, Instant at) {}
 
     /** Starts sending requests. */
-    RecordingClient(Host host, String service) {
+    RecordingClient(Host host, String service, String protocol) {
+        this.protocol = protocol;
         this.host = host;
         this.service = service;
         Thread.ofPlatform().daemon().name("lab-client").start(this::sendUntilClosed);
@@ -34,8 +38,11 @@ final class RecordingClient implements AutoCloseable {
             // The proxy appends a slash to the request, and the service echoes what it has recorded.
             String request = host.name() + "-" + number;
             String path = WebPages.ASK + service + "/cgi-bin/write?" + request;
-            if (WebPages.read(host, AgentCluster.VIP, path).equals(request + "/")) {
+            String reply = WebPages.read(host, AgentCluster.VIP, path);
+            if (reply.equals(protocol + " " + request + "/")) {
                 receipts.add(new Receipt(request + "/", Instant.now()));
+            } else if (reply.endsWith(" " + request + "/")) {
+                misdirected.incrementAndGet();
             }
             LockSupport.parkNanos(PERIOD.toNanos());
         }
@@ -52,6 +59,11 @@ final class RecordingClient implements AutoCloseable {
     /** Returns the acknowledged requests, as the service has recorded them. */
     List<String> acknowledged() {
         return receipts.stream().map(Receipt::request).toList();
+    }
+
+    /** Returns how many requests were answered by a service with another protocol. */
+    int misdirected() {
+        return misdirected.get();
     }
 
     /** Waits until one more request has been acknowledged. */

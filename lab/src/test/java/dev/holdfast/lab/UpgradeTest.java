@@ -95,8 +95,10 @@ class UpgradeTest {
                         journals, (host, old) -> assertThat(operationsOf(host)).startsWith(old));
         assertThat(manager.get("/services/db").at("/Spec/TaskTemplate/Placement"))
                 .isEqualTo(placement);
+        hosts.forEach(host -> System.out.println(on(host, "journalctl --unit holdfast | grep -E 'broken|Starting'")));
         manager.docker("node", "update", "--label-add=ssd=yes", "m1");
-        Await.until("the old alert to be resolved", LIMIT, () -> countAlerts(AlertReceiver.Message::resolved) > 0);
+        // If the problem seemed to end and return during the upgrade, its alert stays open for five more minutes.
+        Await.until("the old alert to be resolved", LIMIT.multipliedBy(2), () -> countAlerts(AlertReceiver.Message::resolved) > 0);
         System.out.println("Notifications since the upgrade from " + release + " began: "
                 + messages.stream().map(AlertReceiver.Message::title).toList());
     }

@@ -116,8 +116,7 @@ public record PinCandidate(
 
     /** Looks the service up in the workload, because the task map keeps neither all ports nor the claim to a VIP. */
     public static boolean isEntryPoint(String serviceId, Workload workload) {
-        return workload.services().stream()
-                .anyMatch(service -> service.id().equals(serviceId) && isEntryPoint(service));
+        return workload.findServiceById(serviceId).filter(PinCandidate::isEntryPoint).isPresent();
     }
 
     /** Returns whether the service publishes a DNS or web port, or claims a VIP. */
