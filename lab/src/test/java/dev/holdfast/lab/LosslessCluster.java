@@ -76,7 +76,8 @@ final class LosslessCluster {
         machines = new Machines(swarm, FailoverTool.HOLDFAST);
         for (String service :
                 Stream.concat(Stream.of(CATALOG), homes.keySet().stream()).toList()) {
-            Stream.of(near, far).forEach(client -> clients.add(new RecordingClient(client, service, protocolOf(service))));
+            Stream.of(near, far)
+                    .forEach(client -> clients.add(new RecordingClient(client, service, protocolOf(service))));
         }
         clients.forEach(lab::closeWithLab);
         awaitDatabasesKnown();

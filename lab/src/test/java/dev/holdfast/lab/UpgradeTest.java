@@ -98,7 +98,10 @@ class UpgradeTest {
         hosts.forEach(host -> System.out.println(on(host, "journalctl --unit holdfast | grep -E 'broken|Starting'")));
         manager.docker("node", "update", "--label-add=ssd=yes", "m1");
         // If the problem seemed to end and return during the upgrade, its alert stays open for five more minutes.
-        Await.until("the old alert to be resolved", LIMIT.multipliedBy(2), () -> countAlerts(AlertReceiver.Message::resolved) > 0);
+        Await.until(
+                "the old alert to be resolved",
+                LIMIT.multipliedBy(2),
+                () -> countAlerts(AlertReceiver.Message::resolved) > 0);
         System.out.println("Notifications since the upgrade from " + release + " began: "
                 + messages.stream().map(AlertReceiver.Message::title).toList());
     }

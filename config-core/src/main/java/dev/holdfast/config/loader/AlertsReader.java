@@ -30,7 +30,8 @@ final class AlertsReader {
 
     /** Describes a valid value in error messages. */
     private static final String ACCEPTED_URL =
-            "off, or a URL in double quotes, which begins with https:// or http://, and may end with " + FORMAT_SUFFIXES;
+            "off, or a URL in double quotes, which begins with https:// or http://, and may end with "
+                    + FORMAT_SUFFIXES;
 
     private static final Pattern FORMAT_FRAGMENT = Pattern.compile("(?i)format=(.*)");
 

@@ -116,7 +116,9 @@ public record PinCandidate(
 
     /** Looks the service up in the workload, because the task map keeps neither all ports nor the claim to a VIP. */
     public static boolean isEntryPoint(String serviceId, Workload workload) {
-        return workload.findServiceById(serviceId).filter(PinCandidate::isEntryPoint).isPresent();
+        return workload.findServiceById(serviceId)
+                .filter(PinCandidate::isEntryPoint)
+                .isPresent();
     }
 
     /** Returns whether the service publishes a DNS or web port, or claims a VIP. */
