@@ -130,7 +130,7 @@ final class LyingAgent {
         List<PeerRequest> lies = new ArrayList<>(List.of(new PeerRequest.Report(report()), new PeerRequest.Heal()));
         managers.forEach(node -> lies.add(new PeerRequest.Readmit(node, "a guess")));
         Member.Details own = new Member.Details(List.of(System.getProperty(OWN_ADDRESS)), PORT, List.of(), 50, false);
-        lies.add(new PeerRequest.Members(MemberList.EMPTY.join("liar", own), Set.of(), Optional.empty()));
+        lies.add(new PeerRequest.Members(MemberList.EMPTY.join("liar", own), Set.of()));
         lies.add(new PeerRequest.Leaving());
         return lies;
     }

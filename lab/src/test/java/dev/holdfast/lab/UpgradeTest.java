@@ -210,6 +210,11 @@ class UpgradeTest {
             }
         }
         assertThat(on(first, "holdfast status --json")).contains("settings-unreliable");
+        on(first, "systemctl stop holdfast && cp -a /intact/. %1$s && : >%1$s/members && systemctl start holdfast".formatted(STATE));
+        Await.until(
+                "the alert about the damaged file",
+                LIMIT,
+                () -> messages.stream().anyMatch(message -> message.firing().contains("settings-unreliable/members")));
         hosts.forEach(host -> on(host, "systemctl start holdfast"));
         Await.untilEqual("the restored settings", LIMIT, () -> settingsOf(first), settings);
         Await.until(

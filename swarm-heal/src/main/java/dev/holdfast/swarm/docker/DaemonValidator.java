@@ -16,21 +16,15 @@ import org.jspecify.annotations.Nullable;
 final class DaemonValidator {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
-    /** A recovery asks twice per second, so a verdict is reused for this long unless the file or the daemon changes. */
+    /** How long the verdict on an unreadable file is reused, because a recovery asks twice per second. */
     private static final Duration MAX_AGE = Duration.ofSeconds(15);
-
-    /**
-     * Replaces {@link #MAX_AGE} for a readable file that Docker has accepted. The status asks twice per minute, and each
-     * run may need a container.
-     */
-    private static final Duration MAX_AGE_IF_VALID = Duration.ofHours(1);
 
     private static final int MAX_ERROR_LENGTH = 300;
 
     private record Verdict(DaemonProcess daemon, ByteBuffer settings, Optional<String> error, long nanos) {
+        /** A run may need a container, so a readable file is only checked again when it or the daemon has changed. */
         boolean isFresh() {
-            Duration maxAge = error.isEmpty() && settings.hasRemaining() ? MAX_AGE_IF_VALID : MAX_AGE;
-            return System.nanoTime() - nanos < maxAge.toNanos();
+            return settings.hasRemaining() || System.nanoTime() - nanos < MAX_AGE.toNanos();
         }
     }
 

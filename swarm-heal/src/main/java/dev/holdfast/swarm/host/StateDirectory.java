@@ -317,7 +317,8 @@ public interface StateDirectory {
         @Override
         public Optional<byte[]> read(String name) throws IOException {
             Path file = directory.resolve(name);
-            if (!Files.exists(file)) {
+            // This is not the same as !exists(), which is also true after an I/O error.
+            if (Files.notExists(file)) {
                 return Optional.empty();
             }
             // Opening a FIFO would block.

@@ -1,5 +1,6 @@
 package dev.holdfast.agent.cluster.peers;
 
+import dev.holdfast.swarm.core.peer.SettingKey;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.peer.ClusterSetting;
@@ -27,6 +28,12 @@ final class MembersFile {
     /** The name of the damaged file once the settings are known again. */
     private static final String REPLACED = NAME + ".old";
 
+    /**
+     * A copy with only the alert URL, so that a host which has lost its settings can still report that. It also shows
+     * that a missing file has been lost.
+     */
+    private static final String FALLBACK = NAME + ".fallback";
+
     /** How much of the disk's reserve a write may use, which is enough for a full list. */
     private static final int MAX_BYTES = 64 << 10;
 
@@ -34,6 +41,11 @@ final class MembersFile {
     record Content(
             Set<String> tokenIds, Set<String> retiredTokenIds, Set<String> vips, MemberList list, MemberList trusted) {
         static final Content EMPTY = new Content(Set.of(), Set.of(), Set.of(), MemberList.EMPTY, MemberList.EMPTY);
+
+        private Content toFallback() {
+            List<ClusterSetting> url = list.setting(SettingKey.ALERTS).stream().toList();
+            return new Content(tokenIds, retiredTokenIds, vips, MemberList.EMPTY.withSettings(url), MemberList.EMPTY);
+        }
 
         /** Returns the values that decide whether this host may force a new cluster. */
         private List<String> safetySettings() {
@@ -46,6 +58,7 @@ final class MembersFile {
 
     private final Supplier<StateDirectory> directory;
     private Content saved = Content.EMPTY;
+    private Optional<Content> fallback = Optional.empty();
     private boolean mustSetAside;
     private boolean failing;
     private volatile boolean hasNewerFormat;
@@ -60,10 +73,16 @@ final class MembersFile {
 
     Content load() {
         hasNewerFormat = StateFormat.isNewer(directory.get());
+        fallback = directory.get().tryLoad(FALLBACK, Content.class);
         try {
-            saved = directory.get().load(NAME, Content.class).orElse(Content.EMPTY);
+            Optional<Content> content = directory.get().load(NAME, Content.class);
+            if (content.isEmpty() && directory.get().exists(FALLBACK)) {
+                throw new IOException(path() + " is missing");
+            }
+            saved = content.orElse(Content.EMPTY);
         } catch (IOException e) {
             LOG.error("Cannot read the cluster's settings: {}", StateDirectory.describeError(e));
+            saved = fallback.orElse(Content.EMPTY);
             mustSetAside = true;
         }
         hasLostSettings = mustSetAside || directory.get().exists(DAMAGED);
@@ -73,7 +92,11 @@ final class MembersFile {
     /** Saves the content, or else leaves the file as it was. */
     void save(Content content) throws IOException {
         if (mustSetAside) {
-            directory.get().rename(NAME, DAMAGED);
+            if (directory.get().exists(NAME)) {
+                directory.get().rename(NAME, DAMAGED);
+            } else if (!directory.get().exists(DAMAGED)) {
+                directory.get().replace(DAMAGED, new byte[0]);
+            }
             mustSetAside = false;
         }
         // Members come and go all the time, so only a changed setting is worth a part of the reserve.
@@ -83,6 +106,9 @@ final class MembersFile {
             directory.get().writeUsingReserve(MAX_BYTES, () -> directory.get().save(NAME, content));
         }
         saved = content;
+        if (!fallback.equals(Optional.of(content.toFallback())) && directory.get().trySave(FALLBACK, content.toFallback())) {
+            fallback = Optional.of(content.toFallback());
+        }
         saveError = Optional.empty();
         failing = false;
     }

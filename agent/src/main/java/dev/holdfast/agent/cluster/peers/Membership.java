@@ -224,9 +224,12 @@ public final class Membership {
         closed = true;
     }
 
-    /** Returns the request that sends this replica to another agent. */
+    /**
+     * Returns the request that sends this replica to another agent. A host that has lost its settings sends an empty
+     * list, so that only the hosts that knew it before have its entry; see {@link #restoreSettingsFrom}.
+     */
     synchronized PeerRequest.Members toSyncRequest() {
-        return new PeerRequest.Members(list, tokens.written(), Optional.of(file.hasLostSettings()));
+        return new PeerRequest.Members(file.hasLostSettings() ? MemberList.EMPTY : list, tokens.written());
     }
 
     /** Updates this host's entry, and advances advertisement signing to the next stage if all members are ready. */
@@ -273,6 +276,7 @@ public final class Membership {
         peerLists.put(from, remoteList);
         if (!tokens.hasRetiredAnyOf(remoteTokenIds)) {
             store(list().merge(authority.get().filter(from, remoteList)), /* shouldAnnounce= */ !isCatchingUp);
+            restoreSettingsFrom(remoteList);
         } else if (!list().hasMember(from)) {
             // The sender's list was written under a retired token, so only the sender's own entry can be trusted.
             Optional<Member> sender = remoteList.entry(from);
@@ -283,9 +287,12 @@ public final class Membership {
         return list();
     }
 
-    /** Accepts that the settings are known again, after a {@link #merge} with a replica that has not lost them. */
-    synchronized void restoreSettingsFrom(MemberList completeList) {
-        if (file.hasLostSettings() && fileUpToDate && authority.get().hasAllItNeeds(completeList, list)) {
+    /** Accepts that the settings are known again, unless the merged replica is from a new or an equally damaged host. */
+    private void restoreSettingsFrom(MemberList merged) {
+        if (file.hasLostSettings()
+                && fileUpToDate
+                && merged.entry(network.localName()).isPresent()
+                && authority.get().hasAllItNeeds(merged, list)) {
             file.markSettingsRestored();
             listener.accept(new Change(list, list, /* shouldAnnounce= */ false, runningAgents()));
         }

@@ -88,7 +88,7 @@ final class PeerHeartbeats {
         try {
             PeerReply reply = peers.ask(name, membership.toSyncRequest(), REPORT_TIMEOUT);
             if (reply instanceof PeerReply.Members remote) {
-                inbox.merge(name, remote.members(), remote.tokenIds(), remote.hasLostSettings());
+                inbox.merge(name, remote.members(), remote.tokenIds());
             }
         } finally {
             syncing.remove(name);

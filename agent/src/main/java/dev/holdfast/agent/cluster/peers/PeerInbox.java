@@ -101,9 +101,9 @@ final class PeerInbox {
                 yield ACKNOWLEDGED;
             }
             case PeerRequest.Members remote -> {
-                merge(from, remote.members(), remote.tokenIds(), remote.hasLostSettings());
+                merge(from, remote.members(), remote.tokenIds());
                 PeerRequest.Members merged = membership.toSyncRequest();
-                yield new PeerReply.Members(merged.members(), merged.tokenIds(), merged.hasLostSettings());
+                yield new PeerReply.Members(merged.members(), merged.tokenIds());
             }
             case PeerRequest.Settings _ -> sharedSettings();
             case PeerRequest.Join join -> {
@@ -155,7 +155,7 @@ final class PeerInbox {
      *
      * @param tokenIds hashes of the cluster tokens under which the list was written; see {@link PeerRequest.Members}
      */
-    void merge(String from, MemberList remoteList, Set<String> tokenIds, Optional<Boolean> hasLostSettings) {
+    void merge(String from, MemberList remoteList, Set<String> tokenIds) {
         for (ClusterSetting rejected : membership.findUnprovenChanges(from, remoteList)) {
             PeerRefusal reason = PeerRefusal.NO_MANAGER_PROOF;
             counters.increment(reason);
@@ -168,9 +168,6 @@ final class PeerInbox {
         }
         MemberList before = membership.list();
         MemberList after = membership.merge(from, remoteList, tokenIds);
-        if (!hasLostSettings.orElse(false)) {
-            membership.restoreSettingsFrom(remoteList);
-        }
         if (!after.equals(before)) {
             startNextRound.run();
         }

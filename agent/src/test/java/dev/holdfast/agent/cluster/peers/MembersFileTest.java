@@ -1,5 +1,7 @@
 package dev.holdfast.agent.cluster.peers;
 
+import dev.holdfast.swarm.core.peer.Member;
+import static dev.holdfast.swarm.core.peer.SettingKey.ALERTS;
 import static dev.holdfast.swarm.core.peer.SettingKey.POLICY;
 import static dev.holdfast.swarm.core.peer.SettingKey.WITNESSES;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -53,6 +55,7 @@ class MembersFileTest {
         Membership membership = start();
         membership.set(POLICY, "manual");
         membership.set(WITNESSES, "10.0.0.254");
+        membership.set(ALERTS, "https://ntfy.example.org/topic");
         complete = membership.list();
     }
 
@@ -60,7 +63,10 @@ class MembersFileTest {
         Membership membership = new Membership(() -> StateDirectory.in(directory), () -> authority);
         membership.open(new ClusterIdentity(List.of(TOKEN), Set.of(InetAddress.ofLiteral("10.0.0.70")), Set.of()));
         membership.setIfAbsent(POLICY, "guarded");
-        receive(membership, MemberList.EMPTY);
+        membership.updateLocalEntry(
+                new Membership.NetworkView("a", Set.of(), Set.of(), Set.of()),
+                new Member.Details(List.of(), /* port= */ 9652, List.of(), /* priority= */ 100, /* signs= */ false),
+                MemberList.Signing.OFF);
         return membership;
     }
 
@@ -80,16 +86,32 @@ class MembersFileTest {
 
         Membership restarted = start();
         assertThat(problemOf(restarted)).contains("has lost the cluster's settings");
-        assertThat(restarted.list().settings()).isEmpty();
-        assertThat(restarted.toSyncRequest().hasLostSettings()).contains(true);
+        assertThat(restarted.list().settings()).map(ClusterSetting::key).containsExactly(ALERTS);
         assertThat(directory.resolve("members.damaged")).hasContent(damage);
 
         receive(restarted, complete);
-        restarted.restoreSettingsFrom(complete);
         assertThat(problemOf(restarted)).isEmpty();
         assertThat(problemOf(start())).isEmpty();
         assertThat(start().list().settings()).isEqualTo(complete.settings());
         assertThat(directory.resolve("members.old")).hasContent(damage);
+    }
+
+    @Test
+    void learnsNothingFromANewHost() throws IOException {
+        Files.writeString(file, "");
+        Membership membership = start();
+
+        receive(membership, MemberList.EMPTY);
+        receive(membership, membership.toSyncRequest().members());
+
+        assertThat(problemOf(membership)).isNotEmpty();
+    }
+
+    @Test
+    void noticesThatTheFileHasVanished() throws IOException {
+        Files.delete(file);
+        assertThat(problemOf(start())).contains("has lost the cluster's settings");
+        assertThat(problemOf(start())).contains("has lost the cluster's settings");
     }
 
     @Test
@@ -99,7 +121,6 @@ class MembersFileTest {
         Membership membership = start();
 
         receive(membership, complete);
-        membership.restoreSettingsFrom(complete);
 
         assertThat(problemOf(membership)).isNotEmpty();
     }

@@ -70,7 +70,7 @@ final class SampleMessages {
                 new PeerRequest.Heal(),
                 new PeerRequest.TasksEnd(List.of("task-id")),
                 new PeerRequest.Notes(DOCUMENT),
-                new PeerRequest.Members(memberList(), Set.of("token-id"), Optional.of(true)),
+                new PeerRequest.Members(memberList(), Set.of("token-id")),
                 new PeerRequest.Settings(),
                 new PeerRequest.Join("cube01", memberDetails()),
                 new PeerRequest.WhatIf(loss, /* master= */ true, Optional.of("cube01")));
@@ -93,7 +93,7 @@ final class SampleMessages {
                 new PeerReply.Inventory(Optional.of("cluster-id"), new SwarmInventory(List.of(service))),
                 new PeerReply.Done("detail"),
                 new PeerReply.Refused("not-a-manager", "detail"),
-                new PeerReply.Members(memberList(), Set.of("token-id"), Optional.of(true)),
+                new PeerReply.Members(memberList(), Set.of("token-id")),
                 new PeerReply.Settings(List.of("holdfast.swarm.enabled = true"), memberList(), List.of("cube01")),
                 new PeerReply.Forecast(
                         PeerReply.Forecast.Verdict.FORCE,

@@ -1098,7 +1098,7 @@ public enum FindingCode implements LabeledEnum {
     SETTINGS_UNRELIABLE(error().scope(Scope.HOST), """
             title: {host} has lost the cluster's settings, and will not recover the Swarm by itself
             detail: Its saved settings were damaged, and were kept as {file}. It restores them as soon as it reaches a host that has them.
-            step: If no other host has them, set the witnesses and the alert URL again, and then run sudo holdfast set policy POLICY on a manager.
+            step: If no other host has them, set the witnesses again, and then run sudo holdfast set policy POLICY on a manager.
 
             when saveError:
             title: {host} cannot save the cluster's settings, and will not recover the Swarm by itself

@@ -131,9 +131,8 @@ public sealed interface PeerReply {
      * @param tokenIds the IDs of the cluster tokens (the shared secrets of the agents) that were valid while this list
      *     was written. If the caller has since retired one of them, it does not merge the list, because that token may
      *     have leaked, and anyone who has it could have changed the list
-     * @param hasLostSettings whether the sender's saved list was damaged, so that this one may lack settings
      */
-    record Members(MemberList members, Set<String> tokenIds, Optional<Boolean> hasLostSettings) implements PeerReply {}
+    record Members(MemberList members, Set<String> tokenIds) implements PeerReply {}
 
     /**
      * The configuration that a new host needs for {@code holdfast join}.

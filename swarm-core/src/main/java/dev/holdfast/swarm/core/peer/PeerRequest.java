@@ -96,9 +96,8 @@ public sealed interface PeerRequest {
      * @param tokenIds the IDs of the cluster tokens (the shared secrets of the agents) that were valid while this list
      *     was written. The receiver does not merge a list from a token that it has retired, since that token may have
      *     leaked
-     * @param hasLostSettings whether the sender's saved list was damaged, so that this one may lack settings
      */
-    record Members(MemberList members, Set<String> tokenIds, Optional<Boolean> hasLostSettings)
+    record Members(MemberList members, Set<String> tokenIds)
             implements PeerRequest {}
 
     /** Requests the configuration for a new host. The reply is {@link PeerReply.Settings}. */
