@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.rejoin;
 
+import java.time.Duration;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.OwnNode;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
@@ -44,6 +45,9 @@ import java.util.Optional;
  * @param agentsToAsk one agent for each leader other than this node's, highest epoch first
  */
 record DropoutDetector(World world, SwarmSnapshot snapshot, LeaderReports leaderReports, List<Heartbeat> agentsToAsk) {
+
+    /** Docker starts the manager of a node with that role within seconds, if it is going to at all. */
+    private static final Duration MANAGER_START_TIMEOUT = Duration.ofMinutes(5);
 
     /** The result of the detection. */
     sealed interface Verdict {}
@@ -209,9 +213,10 @@ record DropoutDetector(World world, SwarmSnapshot snapshot, LeaderReports leader
                 yield nothingToDo(Reason.REMOVED_BY_OPERATOR, "it is no longer listed, " + describeSource(peer));
             }
             case UNREACHABLE -> {
-                // A broken node cannot start Raft again. Any other node may be about to do so.
-                if (broken) {
-                    yield new MustRejoin(Reason.ERROR, peer.agent());
+                // A broken node cannot start Raft again. Any other node may be about to do so, unless it has discarded
+                // its state for a forced cluster that has since yielded to this leader.
+                if (broken || world.docker().lastPoll().orElseThrow().wasUnchangedFor(MANAGER_START_TIMEOUT)) {
+                    yield new MustRejoin(broken ? Reason.ERROR : Reason.MANAGER_NOT_IN_RAFT, peer.agent());
                 }
                 yield new Stay(new Plan.Wait(Reason.GRACE, "this node is still a Raft member", world.now()));
             }

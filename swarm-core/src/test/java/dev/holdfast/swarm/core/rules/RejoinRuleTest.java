@@ -806,6 +806,12 @@ class RejoinRuleTest {
     }
 
     @Test
+    void rejoinsIfTheLeaderKeepsWaitingForAManagerThatNeverStarts() {
+        givenNode(SwarmState.WORKER, Kind.UNREACHABLE);
+        assertThat(decideAfterSeconds(TEN_MINUTES)).isEqualTo(Decision.LEAVE_OUTSIDE_RAFT);
+    }
+
+    @Test
     void toleratesAgentWithFalseReports() {
         givenNode(SwarmState.WORKER, Kind.UNREACHABLE);
 
@@ -813,7 +819,7 @@ class RejoinRuleTest {
         builder.receiveReports(
                 new ManagerReportBuilder(2).agent("liar").leader("m2").epoch(9).build());
         stubStatus("liar", Kind.MANAGER_NOT_IN_RAFT);
-        assertThat(decideAfterSeconds(TEN_MINUTES)).isEqualTo(Decision.WAIT_FOR_GRACE_PERIOD);
+        assertThat(decideAfterSeconds(2 * GRACE_SECONDS)).isEqualTo(Decision.WAIT_FOR_GRACE_PERIOD);
 
         // The node leaves only when the honest agent agrees that it has dropped out.
         stubStatus("a2", Kind.MANAGER_NOT_IN_RAFT);
