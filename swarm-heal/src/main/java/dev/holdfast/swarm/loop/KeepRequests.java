@@ -34,8 +34,9 @@ public final class KeepRequests {
      * @param discarded the other managers, including those that are unreachable
      * @param forces whether the chosen host has no leader, and so has to force a new cluster
      * @param differences the objects that differ, if this host has compared the sides. Unlike the status, this names secrets
+     * @param deleted the objects that only a discarded side has, as far as both sides have listed them
      */
-    public record Effect(List<String> kept, List<String> discarded, boolean forces, List<String> differences) {}
+    public record Effect(List<String> kept, List<String> discarded, boolean forces, List<String> differences, List<String> deleted) {}
 
     private record Choice(Decision decision, Effect effect) {}
 
@@ -105,7 +106,7 @@ public final class KeepRequests {
         Optional<ManagerReport> chosen = host.isEmpty()
                 ? Optional.of(own)
                 : Stream.concat(Stream.of(own), others.stream())
-                        .filter(report -> report.host().equals(host.get()))
+                        .filter(report -> report.host().equalsIgnoreCase(host.get()))
                         .findFirst()
                         .or(() -> host.filter(agents::contains).flatMap(agent -> replies.get(agents.indexOf(agent))));
         ManagerReport kept = chosen.filter(report -> report.nodeId().isPresent() && !report.hasDiscardedState())
@@ -135,8 +136,14 @@ public final class KeepRequests {
         }
         List<String> differences =
                 current.transientState().quarantine().state().situation().differences();
+        List<String> deleted = Stream.concat(Stream.of(own), others.stream())
+                .filter(report -> discarded.contains(report.host()))
+                .flatMap(report -> report.objectsMissingFrom(kept).stream())
+                .distinct()
+                .sorted()
+                .toList();
         return new Choice(
-                decision, new Effect(List.copyOf(keptHosts), List.copyOf(discarded), decision.forces(), differences));
+                decision, new Effect(List.copyOf(keptHosts), List.copyOf(discarded), decision.forces(), differences, deleted));
     }
 
     /** Forces a new cluster, once, if an operator has chosen this node's state while it had no leader. */

@@ -57,6 +57,18 @@ public record ManagerReport(
         return decision.filter(chosen -> isFromAnyOf(chosen.leavers())).isPresent();
     }
 
+    /** Returns the names of the objects that only this side has, or none if either side has not listed its objects. */
+    public List<String> objectsMissingFrom(ManagerReport other) {
+        return objects().stream()
+                .flatMap(ours -> ours.keySet().stream())
+                .filter(name -> other.objects().filter(theirs -> !theirs.containsKey(name)).isPresent())
+                .toList();
+    }
+
+    private Optional<Map<String, Long>> objects() {
+        return side.flatMap(Side::contents).flatMap(SwarmContents::objects);
+    }
+
     boolean isFromAnyOf(Set<String> ids) {
         return nodeId.filter(ids::contains).isPresent();
     }

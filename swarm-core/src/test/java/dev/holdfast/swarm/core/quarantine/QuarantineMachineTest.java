@@ -176,6 +176,14 @@ class QuarantineMachineTest {
     }
 
     @Test
+    void namesTheObjectsThatAChoiceDeletes() {
+        QuarantineFixture.Report old = reportOldLeader();
+        old.contents = Optional.of("web=2 db=1 uploads=1");
+        assertThat(old.build().objectsMissingFrom(host.own.build())).containsExactly("service uploads");
+        assertThat(host.own.build().objectsMissingFrom(old.build())).isEmpty();
+    }
+
+    @Test
     void countsPromotionAsChange() {
         host.own.contents = Optional.of("web=1 db=2");
         reportOldLeader().members = "1234";
