@@ -15,7 +15,7 @@ import dev.holdfast.agent.runtime.ActiveConfig;
 import dev.holdfast.agent.runtime.ConfigSupplier;
 import dev.holdfast.agent.runtime.ReloadResult;
 import dev.holdfast.agent.runtime.StartupException;
-import dev.holdfast.agent.runtime.StateMigration;
+import dev.holdfast.swarm.host.StateMigration;
 import dev.holdfast.config.AlertsConfig;
 import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.config.loader.LoadedConfig;

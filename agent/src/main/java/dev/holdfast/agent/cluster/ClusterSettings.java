@@ -99,16 +99,8 @@ public final class ClusterSettings {
         }
     }
 
-    /** While the saved settings are unreliable, any policy may have been set, so the strictest one replaces the default. */
     private EffectiveSettings combine(MemberList list) {
-        EffectiveSettings settings = EffectiveSettings.of(config, list);
-        boolean isChosen = list.setting(SettingKey.POLICY).isPresent()
-                || config.local().overridden().contains(SettingKey.POLICY);
-        boolean isCautious = isChosen && settings.swarm().heal().policy() != RecoveryPolicy.GUARDED;
-        if (findProblem().isEmpty() || isCautious) {
-            return settings;
-        }
-        return settings.with(SettingKey.POLICY, (isChosen ? RecoveryPolicy.MANUAL : RecoveryPolicy.OBSERVE).label());
+        return findProblem().isEmpty() ? EffectiveSettings.of(config, list) : EffectiveSettings.ofUnreliable(config, list);
     }
 
     /** Returns why this host cannot rely on the cluster's policy and witnesses, unless its own file sets both. */

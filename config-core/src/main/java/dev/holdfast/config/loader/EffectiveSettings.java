@@ -43,6 +43,20 @@ public record EffectiveSettings(SwarmConfig swarm, AlertsConfig alerts, LocalSet
         return settings;
     }
 
+    /**
+     * Like {@link #of}, for a list that may lack settings. The result never forces a new cluster automatically. If the
+     * policy is unknown, any may have been set, so the strictest one applies.
+     */
+    public static EffectiveSettings ofUnreliable(HoldfastConfig file, MemberList cluster) {
+        EffectiveSettings settings = of(file, cluster);
+        if (cluster.setting(SettingKey.POLICY).isEmpty() && !file.local().overridden().contains(SettingKey.POLICY)) {
+            return settings.with(SettingKey.POLICY, RecoveryPolicy.OBSERVE.label());
+        }
+        return settings.swarm().heal().policy() == RecoveryPolicy.GUARDED
+                ? settings.with(SettingKey.POLICY, RecoveryPolicy.MANUAL.label())
+                : settings;
+    }
+
     /** Returns a copy with the cluster-wide setting applied; empty if its value is invalid on this host. */
     public Optional<EffectiveSettings> withIfValid(ClusterSetting setting) {
         try {

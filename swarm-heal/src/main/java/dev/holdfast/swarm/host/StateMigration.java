@@ -1,9 +1,7 @@
-package dev.holdfast.agent.runtime;
+package dev.holdfast.swarm.host;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.holdfast.swarm.host.StateDirectory;
-import dev.holdfast.swarm.host.StateFormat;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;

@@ -1,5 +1,6 @@
 package dev.holdfast.agent.cluster.peers;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.holdfast.swarm.core.peer.SettingKey;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
@@ -17,16 +18,13 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The file in which {@link Membership} saves the members and the cluster-wide settings. It cannot be rebuilt without
- * the other hosts, so a damaged file is never overwritten. It is renamed to {@value #DAMAGED}, and the settings count as
- * lost for as long as that file exists. The lock of {@link Membership} guards all changes.
+ * the other hosts, so a damaged file is never overwritten. It is renamed to {@value #DAMAGED}, and its replacement records
+ * that the settings are lost. The lock of {@link Membership} guards all changes.
  */
 final class MembersFile {
     private static final Logger LOG = LoggerFactory.getLogger(MembersFile.class);
     private static final String NAME = "members";
     private static final String DAMAGED = NAME + ".damaged";
-
-    /** The name of the damaged file once the settings are known again. */
-    private static final String REPLACED = NAME + ".old";
 
     /**
      * A copy with only the alert URL, so that a host which has lost its settings can still report that. It also shows
@@ -37,14 +35,24 @@ final class MembersFile {
     /** How much of the disk's reserve a write may use, which is enough for a full list. */
     private static final int MAX_BYTES = 64 << 10;
 
-    /** The content of the file. */
+    /**
+     * The content of the file.
+     *
+     * @param incomplete present and true from the loss of an earlier file until its settings are known again
+     */
     record Content(
-            Set<String> tokenIds, Set<String> retiredTokenIds, Set<String> vips, MemberList list, MemberList trusted) {
-        static final Content EMPTY = new Content(Set.of(), Set.of(), Set.of(), MemberList.EMPTY, MemberList.EMPTY);
+            Set<String> tokenIds,
+            Set<String> retiredTokenIds,
+            Set<String> vips,
+            MemberList list,
+            MemberList trusted,
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Boolean> incomplete) {
+        static final Content EMPTY =
+                new Content(Set.of(), Set.of(), Set.of(), MemberList.EMPTY, MemberList.EMPTY, Optional.empty());
 
         private Content toFallback() {
             List<ClusterSetting> url = list.setting(SettingKey.ALERTS).stream().toList();
-            return new Content(tokenIds, retiredTokenIds, vips, MemberList.EMPTY.withSettings(url), MemberList.EMPTY);
+            return new Content(tokenIds, retiredTokenIds, vips, MemberList.EMPTY.withSettings(url), MemberList.EMPTY, Optional.empty());
         }
 
         /** Returns the values that decide whether this host may force a new cluster. */
@@ -76,7 +84,7 @@ final class MembersFile {
         fallback = directory.get().tryLoad(FALLBACK, Content.class);
         try {
             Optional<Content> content = directory.get().load(NAME, Content.class);
-            if (content.isEmpty() && directory.get().exists(FALLBACK)) {
+            if (content.isEmpty() && (directory.get().exists(FALLBACK) || directory.get().exists(DAMAGED))) {
                 throw new IOException(path() + " is missing");
             }
             saved = content.orElse(Content.EMPTY);
@@ -85,7 +93,7 @@ final class MembersFile {
             saved = fallback.orElse(Content.EMPTY);
             mustSetAside = true;
         }
-        hasLostSettings = mustSetAside || directory.get().exists(DAMAGED);
+        hasLostSettings = mustSetAside || saved.incomplete().orElse(false);
         return saved;
     }
 
@@ -94,8 +102,6 @@ final class MembersFile {
         if (mustSetAside) {
             if (directory.get().exists(NAME)) {
                 directory.get().rename(NAME, DAMAGED);
-            } else if (!directory.get().exists(DAMAGED)) {
-                directory.get().replace(DAMAGED, new byte[0]);
             }
             mustSetAside = false;
         }
@@ -106,6 +112,7 @@ final class MembersFile {
             directory.get().writeUsingReserve(MAX_BYTES, () -> directory.get().save(NAME, content));
         }
         saved = content;
+        hasLostSettings = content.incomplete().orElse(false);
         if (!fallback.equals(Optional.of(content.toFallback())) && directory.get().trySave(FALLBACK, content.toFallback())) {
             fallback = Optional.of(content.toFallback());
         }
@@ -137,19 +144,6 @@ final class MembersFile {
         return hasLostSettings;
     }
 
-    /** Records that the saved settings are complete again. If that fails, they still count as lost. */
-    void markSettingsRestored() {
-        try {
-            if (directory.get().exists(DAMAGED)) {
-                directory.get().rename(DAMAGED, REPLACED);
-            }
-            hasLostSettings = false;
-            LOG.info("The cluster's settings are known again. The damaged file was kept as {}", REPLACED);
-        } catch (IOException e) {
-            LOG.warn("Cannot rename {}: {}", directory.get().pathOf(DAMAGED), StateDirectory.describeError(e));
-        }
-    }
-
     /** Returns why this host cannot rely on the policy and the witnesses. It does no I/O and needs no lock. */
     Optional<Finding> findProblem() {
         Finding finding = Finding.of(FindingCode.SETTINGS_UNRELIABLE, NAME);
@@ -159,7 +153,7 @@ final class MembersFile {
         if (saveError.isPresent()) {
             return Optional.of(finding.with("file", path()).with("saveError", saveError));
         }
-        return Optional.of(finding.with("file", directory.get().pathOf(DAMAGED)))
+        return Optional.of(finding.with("file", path()))
                 .filter(_ -> hasLostSettings);
     }
 }

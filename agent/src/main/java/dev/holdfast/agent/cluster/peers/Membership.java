@@ -290,10 +290,11 @@ public final class Membership {
     /** Accepts that the settings are known again, unless the merged replica is from a new or an equally damaged host. */
     private void restoreSettingsFrom(MemberList merged) {
         if (file.hasLostSettings()
-                && fileUpToDate
+                && !closed
                 && merged.entry(network.localName()).isPresent()
-                && authority.get().hasAllItNeeds(merged, list)) {
-            file.markSettingsRestored();
+                && authority.get().hasAllItNeeds(merged, list)
+                && file.trySave(toContent(list, /* restoresSettings= */ true))) {
+            LOG.info("Peers: the cluster's settings are known again");
             listener.accept(new Change(list, list, /* shouldAnnounce= */ false, runningAgents()));
         }
     }
@@ -448,14 +449,11 @@ public final class Membership {
             if (closed) {
                 throw new IOException("the agent is stopping");
             }
-            file.save(toContent(next));
+            file.save(toContent(next, /* restoresSettings= */ key == SettingKey.POLICY));
         } catch (IOException e) {
             trustedSettings = trustedBefore;
             throw new ControlException("not-saved: the setting was not changed, because " + file.path()
                     + " cannot be written: " + StateDirectory.describeError(e));
-        }
-        if (key == SettingKey.POLICY && file.hasLostSettings()) {
-            file.markSettingsRestored();
         }
         publish(next, /* shouldAnnounce= */ true);
         requireChanged(list().setting(key).orElseThrow().value().equals(value));
@@ -504,12 +502,13 @@ public final class Membership {
         if (closed || (fileUpToDate && next.equals(list) && trustedSettings.equals(trustedBefore))) {
             return;
         }
-        fileUpToDate = file.trySave(toContent(next));
+        fileUpToDate = file.trySave(toContent(next, /* restoresSettings= */ false));
         publish(next, shouldAnnounce);
     }
 
-    private MembersFile.Content toContent(MemberList next) {
-        return new MembersFile.Content(tokens.written(), tokens.retired(), vips, next, trustedSettings);
+    private MembersFile.Content toContent(MemberList next, boolean restoresSettings) {
+        Optional<Boolean> incomplete = Optional.of(true).filter(_ -> file.hasLostSettings() && !restoresSettings);
+        return new MembersFile.Content(tokens.written(), tokens.retired(), vips, next, trustedSettings, incomplete);
     }
 
     private void publish(MemberList next, boolean shouldAnnounce) {

@@ -93,7 +93,7 @@ class MembersFileTest {
         assertThat(problemOf(restarted)).isEmpty();
         assertThat(problemOf(start())).isEmpty();
         assertThat(start().list().settings()).isEqualTo(complete.settings());
-        assertThat(directory.resolve("members.old")).hasContent(damage);
+        assertThat(directory.resolve("members.damaged")).hasContent(damage);
     }
 
     @Test
@@ -105,6 +105,14 @@ class MembersFileTest {
         receive(membership, membership.toSyncRequest().members());
 
         assertThat(problemOf(membership)).isNotEmpty();
+    }
+
+    @Test
+    void keepsDoubtingIfTheDamagedFileIsDeleted() throws IOException {
+        Files.writeString(file, "");
+        start();
+        Files.delete(directory.resolve("members.damaged"));
+        assertThat(problemOf(start())).isNotEmpty();
     }
 
     @Test

@@ -2,7 +2,7 @@ package dev.holdfast.agent.cluster.peers;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.agent.runtime.StateMigration;
+import dev.holdfast.swarm.host.StateMigration;
 import dev.holdfast.swarm.core.peer.ClusterSetting;
 import dev.holdfast.swarm.core.peer.SettingKey;
 import dev.holdfast.swarm.core.world.PersistentState;

@@ -1097,8 +1097,8 @@ public enum FindingCode implements LabeledEnum {
     /** The saved policy and witnesses are damaged, could not be saved, or have a newer format. */
     SETTINGS_UNRELIABLE(error().scope(Scope.HOST), """
             title: {host} has lost the cluster's settings, and will not recover the Swarm by itself
-            detail: Its saved settings were damaged, and were kept as {file}. It restores them as soon as it reaches a host that has them.
-            step: If no other host has them, set the witnesses again, and then run sudo holdfast set policy POLICY on a manager.
+            detail: Its file {file} was damaged or missing. It restores the settings as soon as it reaches a host that has them.
+            step: If no other host has them, set the witnesses and allow the service VIPs again, and then run sudo holdfast set policy POLICY on a manager.
 
             when saveError:
             title: {host} cannot save the cluster's settings, and will not recover the Swarm by itself
