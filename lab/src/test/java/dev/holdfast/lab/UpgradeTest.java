@@ -210,7 +210,10 @@ class UpgradeTest {
             }
         }
         assertThat(on(first, "holdfast status --json")).contains("settings-unreliable");
-        on(first, "systemctl stop holdfast && cp -a /intact/. %1$s && : >%1$s/members && systemctl start holdfast".formatted(STATE));
+        on(
+                first,
+                "systemctl stop holdfast && cp -a /intact/. %1$s && : >%1$s/members && systemctl start holdfast"
+                        .formatted(STATE));
         Await.until(
                 "the alert about the damaged file",
                 LIMIT,

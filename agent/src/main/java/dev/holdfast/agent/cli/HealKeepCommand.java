@@ -62,7 +62,9 @@ record HealKeepCommand(Output output) implements Subcommand {
         String differences = TextFormat.joinWithAnd(effect.differences());
         return (differences.isEmpty() ? "" : "The two sides differ in " + differences + ".\n")
                 + "The Swarm keeps the services, secrets, configs and networks of " + kept + ".\n"
-                + (effect.deleted().isEmpty() ? "" : "This choice deletes " + TextFormat.joinWithAnd(effect.deleted()) + ".\n")
+                + (effect.deleted().isEmpty()
+                        ? ""
+                        : "This choice deletes " + TextFormat.joinWithAnd(effect.deleted()) + ".\n")
                 + (effect.forces() ? kept + " has no leader, so it forces a new cluster and restarts Docker.\n" : "")
                 + "Changes that were made only on " + discarded + " are discarded, and the tasks there restart.\n";
     }

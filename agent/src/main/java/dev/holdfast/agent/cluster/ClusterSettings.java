@@ -7,7 +7,6 @@ import dev.holdfast.agent.runtime.text.HostCommands;
 import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.config.loader.EffectiveSettings;
 import dev.holdfast.peer.ClusterSecret;
-import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.peer.MemberList;
 import dev.holdfast.swarm.core.peer.SettingKey;
@@ -100,7 +99,9 @@ public final class ClusterSettings {
     }
 
     private EffectiveSettings combine(MemberList list) {
-        return findProblem().isEmpty() ? EffectiveSettings.of(config, list) : EffectiveSettings.ofUnreliable(config, list);
+        return findProblem().isEmpty()
+                ? EffectiveSettings.of(config, list)
+                : EffectiveSettings.ofUnreliable(config, list);
     }
 
     /** Returns why this host cannot rely on the cluster's policy and witnesses, unless its own file sets both. */

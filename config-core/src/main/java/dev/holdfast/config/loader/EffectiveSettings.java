@@ -49,7 +49,8 @@ public record EffectiveSettings(SwarmConfig swarm, AlertsConfig alerts, LocalSet
      */
     public static EffectiveSettings ofUnreliable(HoldfastConfig file, MemberList cluster) {
         EffectiveSettings settings = of(file, cluster);
-        if (cluster.setting(SettingKey.POLICY).isEmpty() && !file.local().overridden().contains(SettingKey.POLICY)) {
+        if (cluster.setting(SettingKey.POLICY).isEmpty()
+                && !file.local().overridden().contains(SettingKey.POLICY)) {
             return settings.with(SettingKey.POLICY, RecoveryPolicy.OBSERVE.label());
         }
         return settings.swarm().heal().policy() == RecoveryPolicy.GUARDED

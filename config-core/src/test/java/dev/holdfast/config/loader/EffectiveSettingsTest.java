@@ -73,10 +73,13 @@ class EffectiveSettingsTest {
     @CsvSource({"'', observe", "guarded, manual", "manual, manual", "observe, observe"})
     void neverForcesWithUnreliableSettings(String stored, String expected) throws ConfigException {
         HoldfastConfig file = HoconLoader.ofThisHost()
-                .load("test", "holdfast.vrrp.instances.A { interface = e, virtual-router-id = 1, addresses = [10.0.0.70] }")
+                .load(
+                        "test",
+                        "holdfast.vrrp.instances.A { interface = e, virtual-router-id = 1, addresses = [10.0.0.70] }")
                 .config();
         MemberList list = stored.isEmpty() ? MemberList.EMPTY : MemberList.EMPTY.set(SettingKey.POLICY, stored, "b", 1);
 
-        assertThat(EffectiveSettings.ofUnreliable(file, list).value(SettingKey.POLICY)).isEqualTo(expected);
+        assertThat(EffectiveSettings.ofUnreliable(file, list).value(SettingKey.POLICY))
+                .isEqualTo(expected);
     }
 }

@@ -36,7 +36,12 @@ public final class KeepRequests {
      * @param differences the objects that differ, if this host has compared the sides. Unlike the status, this names secrets
      * @param deleted the objects that only a discarded side has, as far as both sides have listed them
      */
-    public record Effect(List<String> kept, List<String> discarded, boolean forces, List<String> differences, List<String> deleted) {}
+    public record Effect(
+            List<String> kept,
+            List<String> discarded,
+            boolean forces,
+            List<String> differences,
+            List<String> deleted) {}
 
     private record Choice(Decision decision, Effect effect) {}
 
@@ -143,7 +148,8 @@ public final class KeepRequests {
                 .sorted()
                 .toList();
         return new Choice(
-                decision, new Effect(List.copyOf(keptHosts), List.copyOf(discarded), decision.forces(), differences, deleted));
+                decision,
+                new Effect(List.copyOf(keptHosts), List.copyOf(discarded), decision.forces(), differences, deleted));
     }
 
     /** Forces a new cluster, once, if an operator has chosen this node's state while it had no leader. */

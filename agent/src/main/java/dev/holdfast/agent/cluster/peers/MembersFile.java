@@ -1,11 +1,11 @@
 package dev.holdfast.agent.cluster.peers;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import dev.holdfast.swarm.core.peer.SettingKey;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.peer.ClusterSetting;
 import dev.holdfast.swarm.core.peer.MemberList;
+import dev.holdfast.swarm.core.peer.SettingKey;
 import dev.holdfast.swarm.host.StateDirectory;
 import dev.holdfast.swarm.host.StateFormat;
 import java.io.IOException;
@@ -52,7 +52,13 @@ final class MembersFile {
 
         private Content toFallback() {
             List<ClusterSetting> url = list.setting(SettingKey.ALERTS).stream().toList();
-            return new Content(tokenIds, retiredTokenIds, vips, MemberList.EMPTY.withSettings(url), MemberList.EMPTY, Optional.empty());
+            return new Content(
+                    tokenIds,
+                    retiredTokenIds,
+                    vips,
+                    MemberList.EMPTY.withSettings(url),
+                    MemberList.EMPTY,
+                    Optional.empty());
         }
 
         /** Returns the values that decide whether this host may force a new cluster. */
@@ -84,7 +90,8 @@ final class MembersFile {
         fallback = directory.get().tryLoad(FALLBACK, Content.class);
         try {
             Optional<Content> content = directory.get().load(NAME, Content.class);
-            if (content.isEmpty() && (directory.get().exists(FALLBACK) || directory.get().exists(DAMAGED))) {
+            if (content.isEmpty()
+                    && (directory.get().exists(FALLBACK) || directory.get().exists(DAMAGED))) {
                 throw new IOException(path() + " is missing");
             }
             saved = content.orElse(Content.EMPTY);
@@ -113,7 +120,8 @@ final class MembersFile {
         }
         saved = content;
         hasLostSettings = content.incomplete().orElse(false);
-        if (!fallback.equals(Optional.of(content.toFallback())) && directory.get().trySave(FALLBACK, content.toFallback())) {
+        if (!fallback.equals(Optional.of(content.toFallback()))
+                && directory.get().trySave(FALLBACK, content.toFallback())) {
             fallback = Optional.of(content.toFallback());
         }
         saveError = Optional.empty();
@@ -153,7 +161,6 @@ final class MembersFile {
         if (saveError.isPresent()) {
             return Optional.of(finding.with("file", path()).with("saveError", saveError));
         }
-        return Optional.of(finding.with("file", path()))
-                .filter(_ -> hasLostSettings);
+        return Optional.of(finding.with("file", path())).filter(_ -> hasLostSettings);
     }
 }

@@ -1,6 +1,5 @@
 package dev.holdfast.agent.cluster.peers;
 
-import dev.holdfast.swarm.core.peer.Member;
 import static dev.holdfast.swarm.core.peer.SettingKey.ALERTS;
 import static dev.holdfast.swarm.core.peer.SettingKey.POLICY;
 import static dev.holdfast.swarm.core.peer.SettingKey.WITNESSES;
@@ -14,6 +13,7 @@ import dev.holdfast.swarm.api.JoinTokens;
 import dev.holdfast.swarm.core.cluster.Secret;
 import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.peer.ClusterSetting;
+import dev.holdfast.swarm.core.peer.Member;
 import dev.holdfast.swarm.core.peer.MemberList;
 import dev.holdfast.swarm.host.StateDirectory;
 import dev.holdfast.swarm.host.StateFormat;

@@ -2,13 +2,13 @@ package dev.holdfast.agent.cluster.peers;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.swarm.host.StateMigration;
 import dev.holdfast.swarm.core.peer.ClusterSetting;
 import dev.holdfast.swarm.core.peer.SettingKey;
 import dev.holdfast.swarm.core.world.PersistentState;
 import dev.holdfast.swarm.host.HealClock;
 import dev.holdfast.swarm.host.StateDirectory;
 import dev.holdfast.swarm.host.StateFormat;
+import dev.holdfast.swarm.host.StateMigration;
 import dev.holdfast.swarm.journal.Journal;
 import dev.holdfast.swarm.loop.Reconciler;
 import dev.holdfast.swarm.sense.SavedJoinTokens;

@@ -97,8 +97,7 @@ public sealed interface PeerRequest {
      *     was written. The receiver does not merge a list from a token that it has retired, since that token may have
      *     leaked
      */
-    record Members(MemberList members, Set<String> tokenIds)
-            implements PeerRequest {}
+    record Members(MemberList members, Set<String> tokenIds) implements PeerRequest {}
 
     /** Requests the configuration for a new host. The reply is {@link PeerReply.Settings}. */
     record Settings() implements PeerRequest {}

@@ -61,7 +61,9 @@ public record ManagerReport(
     public List<String> objectsMissingFrom(ManagerReport other) {
         return objects().stream()
                 .flatMap(ours -> ours.keySet().stream())
-                .filter(name -> other.objects().filter(theirs -> !theirs.containsKey(name)).isPresent())
+                .filter(name -> other.objects()
+                        .filter(theirs -> !theirs.containsKey(name))
+                        .isPresent())
                 .toList();
     }
 

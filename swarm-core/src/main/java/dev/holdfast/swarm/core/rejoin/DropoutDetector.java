@@ -1,6 +1,5 @@
 package dev.holdfast.swarm.core.rejoin;
 
-import java.time.Duration;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.OwnNode;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
@@ -20,6 +19,7 @@ import dev.holdfast.swarm.core.world.KnownPeers;
 import dev.holdfast.swarm.core.world.NodeRoles;
 import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.World;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
