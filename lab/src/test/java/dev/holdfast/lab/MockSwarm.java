@@ -25,29 +25,8 @@ import java.util.stream.IntStream;
  * the leader. The mock changes nothing on request, and only records that it was asked to.
  */
 final class MockSwarm {
-    private static final String INFO = """
-            {"ServerVersion":"26.1.5","DockerRootDir":"/nonexistent",
-             "Swarm":{"NodeID":"%s","NodeAddr":"%s","LocalNodeState":"active","ControlAvailable":true,"Error":"%s",
-              "RemoteManagers":[%s],"Cluster":{"ID":"cluster"}}}""";
-
     private static final String SETTINGS = """
             {"ID":"cluster","Version":{"Index":10},"Spec":{},"JoinTokens":{"Worker":"none","Manager":"none"}}""";
-
-    private static final String NODE = """
-            {"ID":"%s","Version":{"Index":11},"Spec":{"Role":"manager","Availability":"active"},
-             "Description":{"Hostname":"%s","Platform":{"Architecture":"x86_64","OS":"linux"}},
-             "Status":{"State":"%s","Addr":"%s"},"ManagerStatus":{"Leader":%b,"Reachability":"%s","Addr":"%4$s:2377"}}""";
-
-    /** Every service is stateful, because the agent keeps the most about those. */
-    private static final String SERVICE = """
-            {"ID":"%s","Version":{"Index":13},
-             "Spec":{"Name":"customer-%s_database","Mode":{"Replicated":{"Replicas":%d}},
-              "TaskTemplate":{"ContainerSpec":{"Image":"db:1","Mounts":[{"Type":"volume","Source":"data-%2$s","Target":"/data"}]},
-               "Placement":{"Constraints":["node.role==manager"],"Platforms":[{"Architecture":"amd64","OS":"linux"}]}}}}""";
-
-    private static final String TASK = """
-            {"ID":"%s","ServiceID":"%s","Slot":%d,"NodeID":"%s","DesiredState":"%s","CreatedAt":"2020-01-0%6$dT10:00:00.1Z",
-             "Status":{"Timestamp":"2020-01-0%6$dT10:00:01.1Z","State":"%5$s"},"Spec":{"ContainerSpec":{"Image":"db:1"}}}""";
 
     private static final String NO_LEADER = "rpc error: code = Unknown desc = The swarm does not have a leader."
             + " It's possible that too few managers are online.";
@@ -157,8 +136,11 @@ final class MockSwarm {
             case "/nodes" -> out.write(list(hosts.size(), this::node));
             case "/services" ->
                 out.write(largeLists.computeIfAbsent(
-                        List.of(path, now),
-                        _ -> list(now.services(), i -> SERVICE.formatted(id(i), i, now.replicas()))));
+                        List.of(path, now), _ -> list(now.services(), i -> """
+            {"ID":"%s","Version":{"Index":13},
+             "Spec":{"Name":"customer-%s_database","Mode":{"Replicated":{"Replicas":%d}},
+              "TaskTemplate":{"ContainerSpec":{"Image":"db:1","Mounts":[{"Type":"volume","Source":"data-%2$s","Target":"/data"}]},
+               "Placement":{"Constraints":["node.role==manager"],"Platforms":[{"Architecture":"amd64","OS":"linux"}]}}}}""".formatted(id(i), i, now.replicas()))));
             case "/tasks" ->
                 out.write(largeLists.computeIfAbsent(List.of(path, now, tasks), _ -> list(tasks, i -> task(i, now))));
             default -> out.write("[]");
@@ -173,19 +155,25 @@ final class MockSwarm {
         String managers = hosts.stream()
                 .map(each -> "{\"NodeID\":\"%s\",\"Addr\":\"%s:2377\"}".formatted(nodeId(each), each.address()))
                 .collect(Collectors.joining(","));
-        return INFO.formatted(nodeId(host), host.address(), hasLeader() ? "" : NO_LEADER, managers);
+        return """
+            {"ServerVersion":"26.1.5","DockerRootDir":"/nonexistent",
+             "Swarm":{"NodeID":"%s","NodeAddr":"%s","LocalNodeState":"active","ControlAvailable":true,"Error":"%s",
+              "RemoteManagers":[%s],"Cluster":{"ID":"cluster"}}}""".formatted(nodeId(host), host.address(), hasLeader() ? "" : NO_LEADER, managers);
     }
 
     private String node(int index) {
         Host host = hosts.get(index);
         boolean ready = index < readyHosts;
-        return NODE.formatted(
-                nodeId(host),
-                host.name(),
-                ready ? "ready" : "down",
-                host.address(),
-                index == 0,
-                ready ? "reachable" : "unreachable");
+        return """
+            {"ID":"%s","Version":{"Index":11},"Spec":{"Role":"manager","Availability":"active"},
+             "Description":{"Hostname":"%s","Platform":{"Architecture":"x86_64","OS":"linux"}},
+             "Status":{"State":"%s","Addr":"%s"},"ManagerStatus":{"Leader":%b,"Reachability":"%s","Addr":"%4$s:2377"}}""".formatted(
+                        nodeId(host),
+                        host.name(),
+                        ready ? "ready" : "down",
+                        host.address(),
+                        index == 0,
+                        ready ? "reachable" : "unreachable");
     }
 
     /** The running tasks come first. All tasks of a service are on the same host. */
@@ -194,7 +182,9 @@ final class MockSwarm {
         int slot = index / now.services() % now.replicas() + 1;
         int age = index / (now.services() * now.replicas());
         String node = nodeId(hosts.get(service % hosts.size()));
-        return TASK.formatted(id(index), id(service), slot, node, age == 0 ? "running" : "shutdown", 9 - age);
+        return """
+            {"ID":"%s","ServiceID":"%s","Slot":%d,"NodeID":"%s","DesiredState":"%s","CreatedAt":"2020-01-0%6$dT10:00:00.1Z",
+             "Status":{"Timestamp":"2020-01-0%6$dT10:00:01.1Z","State":"%5$s"},"Spec":{"ContainerSpec":{"Image":"db:1"}}}""".formatted(id(index), id(service), slot, node, age == 0 ? "running" : "shutdown", 9 - age);
     }
 
     private String nodeId(Host host) {
