@@ -369,7 +369,7 @@ class DebianPackageTest {
         lab.awaitSoleOwner(a, Router.VIP, SOON);
         Await.until("a to answer again", SOON, () -> probe.currentResponder().equals(Optional.of("a")));
         assertThat(probe.longestGapSince(start).length()).isLessThan(PLANNED);
-        assertThat(journal(debian)).contains("handed over");
+        assertThat(journal(debian)).contains("stopped (" + b.address() + " took over");
 
         debian.run("dpkg", "--purge", "holdfast").orThrow();
         lab.awaitSoleOwner(b, Router.VIP, SOON);

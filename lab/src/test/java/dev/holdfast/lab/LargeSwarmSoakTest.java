@@ -52,7 +52,10 @@ class LargeSwarmSoakTest {
         swarm.resize(SMALL);
 
         agents.forEach(agent -> awaitServices(agent, SMALL.services()));
-        assertThat(agents.getFirst().problems()).doesNotContain(TOO_LARGE);
+        Await.until(
+                "the finding to end",
+                Await.LIMIT,
+                () -> !agents.getFirst().problems().contains(TOO_LARGE));
     }
 
     @Test
