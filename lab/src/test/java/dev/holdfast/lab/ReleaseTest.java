@@ -271,7 +271,7 @@ class ReleaseTest {
         assertThat(host.property("holdfast", "MainPID")).isNotEqualTo(process);
         assertThat(on(host, "cat " + CONFIG)).isEqualTo(config);
         assertThat(on(host, "journalctl --unit holdfast"))
-                .contains("handed over")
+                .contains("stopped (" + other.address() + " took over")
                 .doesNotContain("slower");
 
         on(host, remove);
