@@ -20,7 +20,7 @@ import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.config.loader.LoadedConfig;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.swarm.host.StateDirectory;
-import dev.holdfast.swarm.host.StateMigration;
+import dev.holdfast.swarm.host.StateMigrationCodec;
 import dev.holdfast.vrrp.engine.status.EngineException;
 import dev.holdfast.vrrp.engine.status.EngineListener;
 import java.io.Closeable;
@@ -264,7 +264,7 @@ public final class Agent {
         }
         try {
             stateLock = DirectoryLock.acquire(stateDir, "state-dir", "state.lock");
-            StateMigration.run(StateDirectory.in(stateDir));
+            StateMigrationCodec.run(StateDirectory.in(stateDir));
         } catch (DirectoryLock.AlreadyLockedException e) {
             throw new IOException(
                     e.getMessage()

@@ -8,7 +8,7 @@ import dev.holdfast.swarm.core.world.PersistentState;
 import dev.holdfast.swarm.host.HealClock;
 import dev.holdfast.swarm.host.StateDirectory;
 import dev.holdfast.swarm.host.StateFormat;
-import dev.holdfast.swarm.host.StateMigration;
+import dev.holdfast.swarm.host.StateMigrationCodec;
 import dev.holdfast.swarm.journal.Journal;
 import dev.holdfast.swarm.loop.Reconciler;
 import dev.holdfast.swarm.sense.SavedJoinTokens;
@@ -54,7 +54,7 @@ class StateMigrationTest {
     void opensEverything(String release) throws IOException {
         StateDirectory directory = copy(release);
 
-        StateMigration.run(directory);
+        StateMigrationCodec.run(directory);
 
         assertThat(StateFormat.of(directory)).isEqualTo(StateFormat.CURRENT);
         MembersFile.Content members = new MembersFile(() -> directory).load();
@@ -81,7 +81,7 @@ class StateMigrationTest {
                         .count());
 
         Map<String, String> migrated = readAll(path);
-        StateMigration.run(directory);
+        StateMigrationCodec.run(directory);
         assertThat(readAll(path)).isEqualTo(migrated);
     }
 
@@ -96,7 +96,7 @@ class StateMigrationTest {
         Path journal = path.resolve(Journal.FILE);
         Files.writeString(journal, Files.readString(journal).replace("\"success\"", "\"cancelled\""));
 
-        StateMigration.run(directory);
+        StateMigrationCodec.run(directory);
 
         assertThat(countOperations(directory)).isZero();
     }
@@ -107,7 +107,7 @@ class StateMigrationTest {
         Files.writeString(path.resolve(StateFormat.FILE), (StateFormat.CURRENT + 1) + "\n");
         Map<String, String> before = readAll(path);
 
-        StateMigration.run(directory);
+        StateMigrationCodec.run(directory);
         new Journal(directory, HealClock.system(), _ -> {}).checkStorage();
 
         assertThat(directory.trySave(Reconciler.PERSISTENT_STATE_FILE, PersistentState.INITIAL))

@@ -17,12 +17,12 @@ import org.slf4j.LoggerFactory;
  * <p>Each step recognizes its input by the content, and changes nothing if it has run before. The steps run at every
  * start, because releases up to 0.9.0 do not reset the format's version after a downgrade.
  */
-public final class StateMigration {
-    private static final Logger LOG = LoggerFactory.getLogger(StateMigration.class);
+public final class StateMigrationCodec {
+    private static final Logger LOG = LoggerFactory.getLogger(StateMigrationCodec.class);
 
     private final StateDirectory directory;
 
-    private StateMigration(StateDirectory directory) {
+    private StateMigrationCodec(StateDirectory directory) {
         this.directory = directory;
     }
 
@@ -33,7 +33,7 @@ public final class StateMigration {
             return;
         }
         try {
-            new StateMigration(directory).fromReleaseCandidate1();
+            new StateMigrationCodec(directory).fromReleaseCandidate1();
             if (StateFormat.of(directory) != StateFormat.CURRENT) {
                 StateFormat.markCurrent(directory);
             }
@@ -44,8 +44,8 @@ public final class StateMigration {
 
     /** Converts what 1.0.0-rc.1 wrote. The files of 0.9.0, which came after it, need no conversion. */
     private void fromReleaseCandidate1() throws IOException {
-        editRecord("members", StateMigration::trustOwnSettings);
-        editRecord("memory.json", StateMigration::addProxiesAndTargetPorts);
+        editRecord("members", StateMigrationCodec::trustOwnSettings);
+        editRecord("memory.json", StateMigrationCodec::addProxiesAndTargetPorts);
         for (String journal : List.of("heal-journal.jsonl", "heal-journal.jsonl.1")) {
             respellCanceled(journal);
         }
