@@ -9,14 +9,9 @@ WORKDIR /src
 COPY .mvn .mvn
 COPY maven pom.xml ./
 COPY agent/pom.xml agent/
-COPY config-core/pom.xml config-core/
-COPY keepalived-import/pom.xml keepalived-import/
 COPY lab/pom.xml lab/
-COPY peer-channel/pom.xml peer-channel/
-COPY swarm-core/pom.xml swarm-core/
 COPY swarm-heal/pom.xml swarm-heal/
 COPY vrrp-core/pom.xml vrrp-core/
-COPY vrrp-engine/pom.xml vrrp-engine/
 RUN ./maven --batch-mode --quiet -pl agent -am dependency:go-offline
 
 COPY . .

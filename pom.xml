@@ -18,12 +18,7 @@
 
   <modules>
     <module>vrrp-core</module>
-    <module>vrrp-engine</module>
-    <module>swarm-core</module>
     <module>swarm-heal</module>
-    <module>peer-channel</module>
-    <module>config-core</module>
-    <module>keepalived-import</module>
     <module>agent</module>
     <module>lab</module>
   </modules>
@@ -108,32 +103,7 @@
       </dependency>
       <dependency>
         <groupId>dev.holdfast</groupId>
-        <artifactId>vrrp-engine</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>dev.holdfast</groupId>
-        <artifactId>swarm-core</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>dev.holdfast</groupId>
         <artifactId>swarm-heal</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>dev.holdfast</groupId>
-        <artifactId>peer-channel</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>dev.holdfast</groupId>
-        <artifactId>config-core</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>dev.holdfast</groupId>
-        <artifactId>keepalived-import</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

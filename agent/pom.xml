@@ -23,27 +23,19 @@
     </dependency>
     <dependency>
       <groupId>dev.holdfast</groupId>
-      <artifactId>vrrp-engine</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.holdfast</groupId>
-      <artifactId>swarm-core</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>dev.holdfast</groupId>
       <artifactId>swarm-heal</artifactId>
     </dependency>
     <dependency>
-      <groupId>dev.holdfast</groupId>
-      <artifactId>peer-channel</artifactId>
+      <groupId>com.typesafe</groupId>
+      <artifactId>config</artifactId>
     </dependency>
     <dependency>
-      <groupId>dev.holdfast</groupId>
-      <artifactId>config-core</artifactId>
+      <groupId>io.netty</groupId>
+      <artifactId>netty-handler</artifactId>
     </dependency>
     <dependency>
-      <groupId>dev.holdfast</groupId>
-      <artifactId>keepalived-import</artifactId>
+      <groupId>org.wildfly.security</groupId>
+      <artifactId>wildfly-elytron-x500-cert</artifactId>
     </dependency>
     <dependency>
       <groupId>info.picocli</groupId>
@@ -113,6 +105,11 @@
     <dependency>
       <groupId>com.tngtech.archunit</groupId>
       <artifactId>archunit</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>com.code-intelligence</groupId>
+      <artifactId>jazzer-junit</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>

@@ -20,10 +20,6 @@
 
   <dependencies>
     <dependency>
-      <groupId>dev.holdfast</groupId>
-      <artifactId>swarm-core</artifactId>
-    </dependency>
-    <dependency>
       <groupId>com.github.docker-java</groupId>
       <artifactId>docker-java-api</artifactId>
     </dependency>

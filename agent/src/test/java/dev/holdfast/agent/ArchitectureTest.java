@@ -40,6 +40,13 @@ class ArchitectureTest {
     }
 
     @Test
+    void configurationDoesNotDependOnItsUsers() {
+        assertNoDependency("dev.holdfast.config..", "dev.holdfast.keepalived..");
+        assertNoDependency("dev.holdfast.config..", "dev.holdfast.agent..");
+        assertNoDependency("dev.holdfast.keepalived..", "dev.holdfast.agent..");
+    }
+
+    @Test
     void monitoringStagesDependOnlyOnEarlierStages() {
         List<String> stages = List.of("status", "problems", "history", "alerts", "views");
         for (int earlier = 0; earlier < stages.size(); earlier++) {

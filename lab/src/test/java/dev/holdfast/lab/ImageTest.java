@@ -31,15 +31,7 @@ class ImageTest {
     private static final Path IMAGE = AgentProcess.executable().getParent().getParent();
     private static final Pattern VERSION = Pattern.compile("-\\d[^-]*(-jre|-rc\\.\\d+)?\\.jar$|\\.jar$");
     private static final Pattern NAME = Pattern.compile("`([A-Za-z0-9-]+)`");
-    private static final Set<String> OURS = Set.of(
-            "holdfast",
-            "vrrp-core",
-            "vrrp-engine",
-            "swarm-core",
-            "swarm-heal",
-            "peer-channel",
-            "config-core",
-            "keepalived-import");
+    private static final Set<String> OURS = Set.of("holdfast", "vrrp-core", "swarm-heal");
 
     private static Set<String> jars() throws IOException {
         try (Stream<Path> files = Files.list(IMAGE.resolve("lib"))) {

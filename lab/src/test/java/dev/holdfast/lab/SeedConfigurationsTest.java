@@ -22,7 +22,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 @EndToEnd
 @Execution(ExecutionMode.CONCURRENT)
 class SeedConfigurationsTest {
-    private static final Path SEEDS = Path.of("../keepalived-import/src/test/resources/keepalived");
+    private static final Path SEEDS = Path.of("../agent/src/test/resources/keepalived");
 
     private static String seed(String file) throws IOException {
         return Files.readString(SEEDS.resolve(file));

@@ -144,7 +144,7 @@ class SwitchFromKeepalivedTest {
 
     private static String conf(int priority) throws IOException {
         return Files.readString(Path.of(System.getProperty(
-                        "holdfast.switch.conf", "../keepalived-import/src/test/resources/keepalived/production.conf")))
+                        "holdfast.switch.conf", "../agent/src/test/resources/keepalived/production.conf")))
                 .replace("wlan0", "eth0")
                 .replace("192.168.37.5/22", Router.VIP + "/24")
                 .replace("priority 100", "priority " + priority)

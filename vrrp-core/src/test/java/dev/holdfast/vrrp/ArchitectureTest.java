@@ -14,9 +14,11 @@ import java.net.UnknownHostException;
 import java.time.Clock;
 import org.junit.jupiter.api.Test;
 
+/** Checks that the protocol, which is everything except the engine, stays pure. */
 class ArchitectureTest {
     private static final JavaClasses CORE = new ClassFileImporter()
             .withImportOption(new ImportOption.DoNotIncludeTests())
+            .withImportOption(location -> !location.contains("/vrrp/engine/"))
             .importPackages("dev.holdfast.vrrp");
 
     @Test

@@ -89,7 +89,7 @@ class ReferenceTest {
         String risks = action.risks().stream().map(Action.Risk::label).collect(Collectors.joining(", "));
         return List.of(
                 code(action.label()),
-                javadoc("swarm-core", action),
+                javadoc("swarm-heal", action),
                 action.scope().label(),
                 Integer.toString(action.limit().perHour()),
                 risks.isEmpty() ? "none" : risks,
@@ -103,7 +103,7 @@ class ReferenceTest {
                         .filter(filter)
                         .sorted(Comparator.comparing(FindingCode::label))
                         .map(finding -> List.of(
-                                linkToRunbook(finding), finding.severity().label(), javadoc("swarm-core", finding))));
+                                linkToRunbook(finding), finding.severity().label(), javadoc("swarm-heal", finding))));
     }
 
     /** Returns the finding's code as a link to its runbook entry, or unlinked for a note, which has no entry. */

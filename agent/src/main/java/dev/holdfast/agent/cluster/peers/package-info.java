@@ -1,6 +1,6 @@
 /**
  * The protocol between agents: discovery, the exchange of reports, the replicated member list, and the JSON
- * encoding of messages. The transport is in the peer-channel module. Start at {@code PeerMessenger}.
+ * encoding of messages. The transport is in {@code dev.holdfast.peer}. Start at {@code PeerMessenger}.
  */
 @NullMarked
 package dev.holdfast.agent.cluster.peers;

@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** Tests the catalog of findings as a whole, and the way of a finding from another host to the text that is shown. */
 class FindingCatalogTest {
     private static final Path CATALOG =
-            Path.of("../swarm-core/src/main/java/dev/holdfast/swarm/core/finding/FindingCode.java");
+            Path.of("../swarm-heal/src/main/java/dev/holdfast/swarm/core/finding/FindingCode.java");
 
     /** The values that {@link Finding} provides itself, or names with a constant. */
     private static final Set<String> BUILT_IN = Set.of(
@@ -43,7 +43,7 @@ class FindingCatalogTest {
     @Test
     void refersToExactlyTheValuesThatAreDetected() throws IOException {
         Set<String> detected = new TreeSet<>(BUILT_IN);
-        for (String module : List.of("../swarm-core/src/main/java", "src/main/java")) {
+        for (String module : List.of("../swarm-heal/src/main/java", "src/main/java")) {
             try (Stream<Path> files = Files.walk(Path.of(module))) {
                 for (Path file : files.filter(Files::isRegularFile).toList()) {
                     String source = Files.readString(file);

@@ -297,7 +297,7 @@ class WhatIfTest {
                 (_, request) -> fakeRecoveryForecast(((PeerRequest.WhatIf) request).loss())));
     }
 
-    /** Stands in for the recovery forecast, which is tested in swarm-core. */
+    /** Stands in for the recovery forecast, which is tested in swarm-heal. */
     private PeerReply fakeRecoveryForecast(HypotheticalLoss loss) {
         requestedLosses.add(loss);
         if (loss.witnesses().isEmpty() && loss.cutOff().isEmpty()) {
