@@ -8,9 +8,9 @@ import dev.holdfast.agent.monitoring.metrics.AgentTimers;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.gate.Round;
 import dev.holdfast.swarm.core.recovery.Recovery;
-import dev.holdfast.swarm.core.world.ActionHistory;
-import dev.holdfast.swarm.core.world.AddressTracking;
-import dev.holdfast.swarm.core.world.DifferentSwarm;
+import dev.holdfast.swarm.core.world.actions.ActionHistory;
+import dev.holdfast.swarm.core.world.nodes.DifferentSwarm;
+import dev.holdfast.swarm.core.world.traffic.AddressTracking;
 import dev.holdfast.swarm.loop.HealListener;
 import java.util.Optional;
 

@@ -28,7 +28,8 @@ class ArchitectureTest {
             .importPackages("dev.holdfast");
 
     /** The agent's layers, lowest first. A layer may use only the layers before it. */
-    private static final List<String> LAYERS = List.of("runtime", "failover", "cluster", "monitoring", "api", "cli");
+    private static final List<String> LAYERS =
+            List.of("findings", "runtime", "failover", "cluster", "monitoring", "api", "cli");
 
     @Test
     void layersDependOnlyOnLowerLayers() {

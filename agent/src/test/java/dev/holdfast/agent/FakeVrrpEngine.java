@@ -1,6 +1,8 @@
 package dev.holdfast.agent;
 
 import dev.holdfast.agent.failover.vrrp.VrrpEngineApi;
+import dev.holdfast.vrrp.election.TransitionReason;
+import dev.holdfast.vrrp.election.VrrpState;
 import dev.holdfast.vrrp.engine.spec.EngineSpec;
 import dev.holdfast.vrrp.engine.spec.EngineSpec.GroupSpec;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
@@ -12,8 +14,6 @@ import dev.holdfast.vrrp.engine.status.HandoverResult;
 import dev.holdfast.vrrp.engine.status.InstanceStatus;
 import dev.holdfast.vrrp.engine.status.InstanceStatus.ClockDifference;
 import dev.holdfast.vrrp.engine.status.VipConflict;
-import dev.holdfast.vrrp.fsm.TransitionReason;
-import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.policy.EffectivePriority;
 import dev.holdfast.vrrp.wire.RejectReason;

@@ -132,8 +132,7 @@ class MutatedConfigTest {
     @MethodSource("seeds")
     void loadsOrRejectsMutatedHocon(long seed) throws IOException {
         Random random = new Random(seed);
-        List<String> originals =
-                new ArrayList<>(readSamples(Path.of("src/test/resources/config"), ".conf"));
+        List<String> originals = new ArrayList<>(readSamples(Path.of("src/test/resources/config"), ".conf"));
         originals.addAll(readSamples(Path.of("src/test/resources/keepalived/golden"), ".hocon"));
         for (int i = 0; i < INPUTS_PER_SEED; i++) {
             assertLoadsOrIsRejected(mutate(originals.get(random.nextInt(originals.size())), random));

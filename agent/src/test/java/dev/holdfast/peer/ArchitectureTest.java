@@ -19,7 +19,11 @@ class ArchitectureTest {
                 .should()
                 .dependOnClassesThat()
                 .resideInAnyPackage(
-                        "dev.holdfast.vrrp..", "dev.holdfast.swarm..", "dev.holdfast.agent..", "dev.holdfast.config..", "com.fasterxml..")
+                        "dev.holdfast.vrrp..",
+                        "dev.holdfast.swarm..",
+                        "dev.holdfast.agent..",
+                        "dev.holdfast.config..",
+                        "com.fasterxml..")
                 .check(CLASSES);
     }
 }

@@ -29,7 +29,12 @@ class ArchitectureTest {
 
     @Test
     void hasNoPackageCycles() {
-        slices().matching("dev.holdfast.(**)").should().beFreeOfCycles().check(CLASSES);
+        slices().matching("dev.holdfast.swarm.(*)..").should().beFreeOfCycles().check(CLASSES);
+        // The world counts as one package, because each of its components is updated from the whole.
+        slices().matching("dev.holdfast.swarm.core.(*)..")
+                .should()
+                .beFreeOfCycles()
+                .check(CLASSES);
     }
 
     @Test

@@ -1,12 +1,12 @@
 package dev.holdfast.agent.cli;
 
 import dev.holdfast.agent.api.control.ControlClient;
+import dev.holdfast.agent.findings.Finding;
+import dev.holdfast.agent.findings.FindingCode;
 import dev.holdfast.agent.monitoring.alerts.Alerts;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
 import dev.holdfast.agent.runtime.ControlException;
 import dev.holdfast.config.AlertsConfig;
-import dev.holdfast.swarm.core.finding.Finding;
-import dev.holdfast.swarm.core.finding.FindingCode;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

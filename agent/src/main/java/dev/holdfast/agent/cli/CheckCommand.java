@@ -1,6 +1,8 @@
 package dev.holdfast.agent.cli;
 
 import dev.holdfast.agent.api.control.ControlClient;
+import dev.holdfast.agent.findings.Definition.Trait;
+import dev.holdfast.agent.findings.Finding;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
 import dev.holdfast.agent.runtime.ControlException;
 import dev.holdfast.agent.runtime.DefaultPaths;
@@ -8,8 +10,6 @@ import dev.holdfast.config.loader.LoadedConfig;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.keepalived.ConfigLoader;
-import dev.holdfast.swarm.core.finding.Definition.Trait;
-import dev.holdfast.swarm.core.finding.Finding;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

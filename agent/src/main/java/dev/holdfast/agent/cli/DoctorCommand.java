@@ -2,14 +2,14 @@ package dev.holdfast.agent.cli;
 
 import dev.holdfast.agent.api.control.ControlClient;
 import dev.holdfast.agent.cli.doctor.Doctor;
+import dev.holdfast.agent.findings.Finding;
+import dev.holdfast.agent.findings.FindingCode;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
 import dev.holdfast.agent.runtime.ControlException;
 import dev.holdfast.agent.runtime.text.HostCommands;
 import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.keepalived.ConfigLoader;
-import dev.holdfast.swarm.core.finding.Finding;
-import dev.holdfast.swarm.core.finding.FindingCode;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -2,11 +2,11 @@ package dev.holdfast.agent.cli;
 
 import dev.holdfast.agent.api.commands.ControlCommands;
 import dev.holdfast.agent.api.control.ControlClient;
+import dev.holdfast.agent.findings.Finding;
 import dev.holdfast.agent.monitoring.history.Event;
 import dev.holdfast.agent.runtime.ControlException;
 import dev.holdfast.agent.runtime.text.HostCommands;
 import dev.holdfast.agent.runtime.text.TextFormat;
-import dev.holdfast.swarm.core.finding.Finding;
 import java.time.Duration;
 import java.time.ZoneId;
 import java.time.ZonedDateTime;

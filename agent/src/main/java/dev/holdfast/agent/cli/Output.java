@@ -1,12 +1,12 @@
 package dev.holdfast.agent.cli;
 
 import dev.holdfast.agent.cli.Terminal.Colors;
+import dev.holdfast.agent.findings.Finding;
 import dev.holdfast.agent.runtime.text.HostCommands;
 import dev.holdfast.agent.runtime.text.JsonCodec;
 import dev.holdfast.agent.runtime.text.Printable;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.config.report.ConfigWarning;
-import dev.holdfast.swarm.core.finding.Finding;
 import java.io.PrintWriter;
 import java.util.List;
 

@@ -1,13 +1,13 @@
 package dev.holdfast.agent.cli;
 
 import dev.holdfast.agent.cluster.survey.ContainerSetup;
+import dev.holdfast.agent.findings.Finding;
 import dev.holdfast.agent.runtime.DefaultPaths;
 import dev.holdfast.agent.runtime.StartupException;
 import dev.holdfast.agent.runtime.text.HostCommands;
 import dev.holdfast.config.loader.HoconLoader;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.swarm.core.config.SwarmConfig;
-import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.docker.OwnContainer;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,12 +2,12 @@ package dev.holdfast.agent.cli;
 
 import dev.holdfast.agent.api.commands.StatusText;
 import dev.holdfast.agent.api.control.ControlClient;
+import dev.holdfast.agent.findings.Finding;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
 import dev.holdfast.agent.monitoring.status.HostReport;
 import dev.holdfast.agent.monitoring.status.HostStatusText;
 import dev.holdfast.agent.runtime.ControlException;
 import dev.holdfast.agent.runtime.text.HostCommands;
-import dev.holdfast.swarm.core.finding.Finding;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;

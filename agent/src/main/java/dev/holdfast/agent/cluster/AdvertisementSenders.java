@@ -2,10 +2,10 @@ package dev.holdfast.agent.cluster;
 
 import dev.holdfast.agent.failover.vrrp.ServiceRouters;
 import dev.holdfast.agent.failover.vrrp.VrrpEngineApi;
+import dev.holdfast.vrrp.election.VrrpState;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.status.EngineException;
 import dev.holdfast.vrrp.engine.status.InstanceStatus;
-import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.net.IpAddress;
 import java.net.Inet6Address;
 import java.net.InetAddress;

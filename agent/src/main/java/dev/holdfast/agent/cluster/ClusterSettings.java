@@ -2,12 +2,12 @@ package dev.holdfast.agent.cluster;
 
 import dev.holdfast.agent.cluster.peers.ClusterIdentity;
 import dev.holdfast.agent.cluster.peers.Membership;
+import dev.holdfast.agent.findings.Finding;
 import dev.holdfast.agent.runtime.ControlException;
 import dev.holdfast.agent.runtime.text.HostCommands;
 import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.config.loader.EffectiveSettings;
 import dev.holdfast.peer.ClusterSecret;
-import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.peer.MemberList;
 import dev.holdfast.swarm.core.peer.SettingKey;
 import dev.holdfast.swarm.host.StateDirectory;

@@ -1,11 +1,11 @@
 package dev.holdfast.config.loader;
 
 import dev.holdfast.config.report.ConfigFault.FaultReason;
+import dev.holdfast.vrrp.election.RouterSettings;
+import dev.holdfast.vrrp.election.VrrpState;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec.ReceiveChecks;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec.RivalPolicy;
-import dev.holdfast.vrrp.fsm.RouterSettings;
-import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.wire.Authentication;
 
 /**

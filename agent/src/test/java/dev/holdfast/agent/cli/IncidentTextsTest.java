@@ -3,6 +3,7 @@ package dev.holdfast.agent.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.agent.api.commands.ControlCommands;
+import dev.holdfast.agent.findings.Finding;
 import dev.holdfast.agent.monitoring.alerts.ScriptedCluster;
 import dev.holdfast.agent.monitoring.alerts.ScriptedCluster.Host;
 import dev.holdfast.agent.monitoring.alerts.ScriptedSwarm;
@@ -16,7 +17,6 @@ import dev.holdfast.agent.runtime.text.JsonCodec;
 import dev.holdfast.swarm.core.cluster.Claimant;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.TaskState;
-import dev.holdfast.swarm.core.finding.Finding;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

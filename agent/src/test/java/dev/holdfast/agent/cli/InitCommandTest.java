@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.holdfast.agent.cli.init.PolicyChoice;
+import dev.holdfast.agent.findings.FindingCode;
 import dev.holdfast.agent.monitoring.status.HostFindings;
 import dev.holdfast.agent.runtime.DefaultPaths;
 import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.keepalived.ConfigLoader;
 import dev.holdfast.swarm.core.config.RecoveryPolicy;
-import dev.holdfast.swarm.core.finding.FindingCode;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;

@@ -7,11 +7,11 @@ import static org.assertj.core.api.Assertions.contentOf;
 
 import dev.holdfast.agent.cli.CommandReference;
 import dev.holdfast.agent.cluster.survey.InitRefusedException.InitRefusal;
+import dev.holdfast.agent.findings.FindingCode;
 import dev.holdfast.agent.monitoring.metrics.MetricReference;
 import dev.holdfast.config.keywords.Keywords;
 import dev.holdfast.config.keywords.Keywords.Block;
 import dev.holdfast.peer.PeerRefusal;
-import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.vrrp.wire.RejectReason;

@@ -5,7 +5,7 @@ import dev.holdfast.lab.Host;
 import dev.holdfast.lab.Sniffer;
 import dev.holdfast.lab.Sniffer.Advertisement;
 import dev.holdfast.lab.Sniffer.Arp;
-import dev.holdfast.vrrp.fsm.TimerMath;
+import dev.holdfast.vrrp.election.TimerMath;
 import dev.holdfast.vrrp.wire.VrrpVersion;
 import java.time.Duration;
 import java.time.Instant;

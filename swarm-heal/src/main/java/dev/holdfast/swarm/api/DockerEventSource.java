@@ -1,6 +1,6 @@
 package dev.holdfast.swarm.api;
 
-import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.world.queries.Query;
 import java.util.function.Consumer;
 
 /** Docker's event stream, which lets the agent poll right after a change instead of waiting for the next interval. */

@@ -4,7 +4,7 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import dev.holdfast.swarm.api.DockerEventSource;
 import dev.holdfast.swarm.core.cluster.ApiReply;
-import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.world.queries.Query;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;

@@ -10,7 +10,7 @@ import com.github.dockerjava.api.model.Container;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.SharedVolume;
 import dev.holdfast.swarm.core.cluster.SharedVolume.State;
-import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.world.queries.Query;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;

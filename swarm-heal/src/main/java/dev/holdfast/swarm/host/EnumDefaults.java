@@ -22,7 +22,7 @@ import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.quarantine.OldManager;
 import dev.holdfast.swarm.core.quarantine.Quarantine;
 import dev.holdfast.swarm.core.reason.Reason;
-import dev.holdfast.swarm.core.world.NodeRoles;
+import dev.holdfast.swarm.core.world.nodes.NodeRoles;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;

@@ -13,7 +13,7 @@ import dev.holdfast.swarm.core.reason.LabeledEnum;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.time.Timestamp;
-import dev.holdfast.swarm.core.world.ActionHistory;
+import dev.holdfast.swarm.core.world.actions.ActionHistory;
 import dev.holdfast.swarm.host.StateDirectory;
 import java.time.DateTimeException;
 import java.time.Duration;

@@ -1,9 +1,9 @@
 package dev.holdfast.swarm.loop;
 
-import dev.holdfast.swarm.core.world.KnownPeers;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.QuarantineTracking;
 import dev.holdfast.swarm.core.world.World;
+import dev.holdfast.swarm.core.world.nodes.KnownPeers;
 import dev.holdfast.swarm.sense.HealEnvironment;
 import java.time.Duration;
 import java.util.Queue;

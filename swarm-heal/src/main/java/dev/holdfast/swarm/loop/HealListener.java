@@ -3,8 +3,8 @@ package dev.holdfast.swarm.loop;
 import dev.holdfast.swarm.core.gate.Round;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.rules.Rules;
-import dev.holdfast.swarm.core.world.ActionHistory;
-import dev.holdfast.swarm.core.world.AddressTracking;
+import dev.holdfast.swarm.core.world.actions.ActionHistory;
+import dev.holdfast.swarm.core.world.traffic.AddressTracking;
 import org.slf4j.LoggerFactory;
 
 /**

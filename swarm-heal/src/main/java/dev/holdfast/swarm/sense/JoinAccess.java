@@ -8,7 +8,7 @@ import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.time.Timestamp;
-import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.world.queries.Query;
 import dev.holdfast.swarm.probe.SwarmCa;
 import java.util.ArrayList;
 import java.util.List;

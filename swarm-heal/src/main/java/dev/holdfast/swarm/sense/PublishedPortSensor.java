@@ -6,7 +6,7 @@ import dev.holdfast.swarm.core.cluster.PortOutcome;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.peer.AddressReport.PortProbeResult;
 import dev.holdfast.swarm.core.services.PortCheck;
-import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.world.queries.Query;
 import dev.holdfast.swarm.host.Threads;
 import dev.holdfast.swarm.probe.ManagerProbe;
 import java.time.Duration;

@@ -3,8 +3,8 @@ package dev.holdfast.swarm.sense;
 import dev.holdfast.swarm.api.SwarmAdministration;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.rules.RaftFlush;
-import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.World;
+import dev.holdfast.swarm.core.world.queries.Query;
 
 /** Sends the write that {@link RaftFlush} asks for. It is the only request of a sensor that writes to the Swarm. */
 final class RaftFlusher {

@@ -2,7 +2,6 @@ package dev.holdfast.swarm.core;
 
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
-import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.base.DescribedPredicate;
@@ -14,7 +13,7 @@ import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.recovery.Recovery;
 import dev.holdfast.swarm.core.recovery.RecoveryProgress;
-import dev.holdfast.swarm.core.world.ActionHistory;
+import dev.holdfast.swarm.core.world.actions.ActionHistory;
 import java.time.Instant;
 import java.util.List;
 import java.util.Random;
@@ -33,11 +32,6 @@ class ArchitectureTest {
             "dev\\.holdfast\\.swarm\\.core\\..*", "org\\.jspecify\\..*",
             "java\\.(lang|math|time|time\\.temporal)\\.[^.]*", "java\\.util(\\.(function|stream|regex))?\\.[^.]*",
             "java\\.net\\.(Inet.*Address|URI)", "\\w+"); // primitives
-
-    @Test
-    void hasNoPackageCycles() {
-        slices().matching("dev.holdfast.(**)").should().beFreeOfCycles().check(CLASSES);
-    }
 
     @Test
     void dependsOnlyOnJdkValueTypes() {

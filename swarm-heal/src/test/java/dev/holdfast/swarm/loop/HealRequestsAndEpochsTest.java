@@ -12,7 +12,7 @@ import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.Observation;
-import dev.holdfast.swarm.core.world.OperatorRequest;
+import dev.holdfast.swarm.core.world.actions.OperatorRequest;
 import dev.holdfast.swarm.journal.Journal;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

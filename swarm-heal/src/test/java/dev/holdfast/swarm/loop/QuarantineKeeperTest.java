@@ -2,13 +2,13 @@ package dev.holdfast.swarm.loop;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.agent.findings.Finding;
+import dev.holdfast.agent.findings.FindingCode;
+import dev.holdfast.agent.findings.swarm.QuarantineFindings;
 import dev.holdfast.swarm.InMemoryStateDirectory;
 import dev.holdfast.swarm.SwarmFixtures;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.PortOutcome;
-import dev.holdfast.swarm.core.finding.Finding;
-import dev.holdfast.swarm.core.finding.FindingCode;
-import dev.holdfast.swarm.core.finding.QuarantineFindings;
 import dev.holdfast.swarm.core.force.HealBlockers;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.quarantine.Quarantine;

@@ -17,7 +17,7 @@ import dev.holdfast.swarm.core.peer.HypotheticalLoss;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.world.Observation;
-import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.world.queries.Query;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;

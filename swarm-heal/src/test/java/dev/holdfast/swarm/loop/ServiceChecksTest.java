@@ -12,7 +12,7 @@ import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.services.ServiceHealth;
 import dev.holdfast.swarm.core.world.Observation;
-import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.world.queries.Query;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;

@@ -3,7 +3,7 @@ package dev.holdfast.swarm.peer;
 import dev.holdfast.swarm.api.Peers;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
-import dev.holdfast.swarm.core.world.KnownPeers;
+import dev.holdfast.swarm.core.world.nodes.KnownPeers;
 import java.time.Duration;
 
 /** The {@link Peers} of an agent without a peer channel: no peers are known, and every request fails. */

@@ -9,7 +9,7 @@ import dev.holdfast.swarm.core.cluster.Secret;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.quarantine.ManagerReport;
-import dev.holdfast.swarm.core.world.KnownPeers;
+import dev.holdfast.swarm.core.world.nodes.KnownPeers;
 import dev.holdfast.swarm.loop.ReconcilerFixture;
 import java.io.IOException;
 import java.time.Duration;

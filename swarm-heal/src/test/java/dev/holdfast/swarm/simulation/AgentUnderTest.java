@@ -1,7 +1,7 @@
 package dev.holdfast.swarm.simulation;
 
 import dev.holdfast.swarm.core.reason.Reason;
-import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.world.queries.Query;
 import java.util.List;
 import java.util.Optional;
 

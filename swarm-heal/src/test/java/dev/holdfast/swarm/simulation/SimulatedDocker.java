@@ -1,6 +1,6 @@
 package dev.holdfast.swarm.simulation;
 
-import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.world.queries.Query;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;

@@ -2,7 +2,7 @@ package dev.holdfast.swarm.simulation;
 
 import dev.holdfast.swarm.InMemoryStateDirectory;
 import dev.holdfast.swarm.core.reason.Reason;
-import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.world.queries.Query;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;

@@ -1,7 +1,7 @@
 package dev.holdfast.swarm.simulation;
 
 import dev.holdfast.swarm.core.cluster.TaskState;
-import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.world.queries.Query;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;

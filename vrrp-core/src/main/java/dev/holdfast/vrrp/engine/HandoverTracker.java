@@ -1,11 +1,11 @@
 package dev.holdfast.vrrp.engine;
 
+import dev.holdfast.vrrp.election.VirtualRouter;
+import dev.holdfast.vrrp.election.VrrpState;
 import dev.holdfast.vrrp.engine.advertisement.LastAdvertisement;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.engine.status.HandoverResult;
 import dev.holdfast.vrrp.engine.status.HandoverResult.Outcome;
-import dev.holdfast.vrrp.fsm.VirtualRouter;
-import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.net.IpAddress;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,5 +1,10 @@
 package dev.holdfast.vrrp.engine;
 
+import dev.holdfast.vrrp.election.RouterSettings;
+import dev.holdfast.vrrp.election.TransitionReason;
+import dev.holdfast.vrrp.election.VirtualRouter;
+import dev.holdfast.vrrp.election.VrrpAction;
+import dev.holdfast.vrrp.election.VrrpState;
 import dev.holdfast.vrrp.engine.SyncGroupManager.RunningGroup;
 import dev.holdfast.vrrp.engine.advertisement.AdvertisementAdapter;
 import dev.holdfast.vrrp.engine.advertisement.AdvertisementDispatcher;
@@ -23,11 +28,6 @@ import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.engine.status.HandoverResult;
 import dev.holdfast.vrrp.engine.status.InstanceErrorLog;
 import dev.holdfast.vrrp.engine.status.InstanceStatus;
-import dev.holdfast.vrrp.fsm.RouterSettings;
-import dev.holdfast.vrrp.fsm.TransitionReason;
-import dev.holdfast.vrrp.fsm.VirtualRouter;
-import dev.holdfast.vrrp.fsm.VrrpAction;
-import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.policy.EffectivePriority;
 import dev.holdfast.vrrp.wire.AddressClaim;

@@ -1,5 +1,6 @@
 package dev.holdfast.vrrp.engine;
 
+import dev.holdfast.vrrp.election.RouterSettings;
 import dev.holdfast.vrrp.engine.advertisement.AdvertisementDispatcher;
 import dev.holdfast.vrrp.engine.ffi.Errno;
 import dev.holdfast.vrrp.engine.ffi.Libc;
@@ -34,7 +35,6 @@ import dev.holdfast.vrrp.engine.status.EngineStatus;
 import dev.holdfast.vrrp.engine.status.HandoverResult;
 import dev.holdfast.vrrp.engine.status.InstanceStatus;
 import dev.holdfast.vrrp.engine.status.SafeListener;
-import dev.holdfast.vrrp.fsm.RouterSettings;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.net.IpFamily;
 import dev.holdfast.vrrp.policy.EffectivePriority;

@@ -1,13 +1,13 @@
 package dev.holdfast.vrrp.engine;
 
+import dev.holdfast.vrrp.election.VirtualRouter;
+import dev.holdfast.vrrp.election.VrrpState;
 import dev.holdfast.vrrp.engine.loop.EngineLoop;
 import dev.holdfast.vrrp.engine.loop.EventTime;
 import dev.holdfast.vrrp.engine.spec.EngineSpec.GroupSpec;
 import dev.holdfast.vrrp.engine.spec.RouterId;
 import dev.holdfast.vrrp.engine.status.EngineStatus.GroupStatus;
 import dev.holdfast.vrrp.engine.status.SafeListener;
-import dev.holdfast.vrrp.fsm.VirtualRouter;
-import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.policy.SyncGroup;
 import java.util.ArrayList;
 import java.util.Comparator;

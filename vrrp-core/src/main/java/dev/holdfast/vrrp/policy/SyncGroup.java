@@ -1,7 +1,7 @@
 package dev.holdfast.vrrp.policy;
 
-import dev.holdfast.vrrp.fsm.VirtualRouter;
-import dev.holdfast.vrrp.fsm.VrrpState;
+import dev.holdfast.vrrp.election.VirtualRouter;
+import dev.holdfast.vrrp.election.VrrpState;
 import java.util.Arrays;
 import java.util.List;
 

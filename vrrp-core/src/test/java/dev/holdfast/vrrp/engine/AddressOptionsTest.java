@@ -4,10 +4,10 @@ import static dev.holdfast.vrrp.engine.SpecBuilder.spec;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.holdfast.vrrp.election.TransitionReason;
+import dev.holdfast.vrrp.election.VrrpState;
 import dev.holdfast.vrrp.engine.spec.AddressOptions;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
-import dev.holdfast.vrrp.fsm.TransitionReason;
-import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.net.IpAddress;
 import java.time.Duration;
 import java.util.List;

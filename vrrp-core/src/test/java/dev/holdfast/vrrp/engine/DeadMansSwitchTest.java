@@ -4,8 +4,8 @@ import static dev.holdfast.vrrp.engine.SpecBuilder.spec;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.holdfast.vrrp.election.VrrpState;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
-import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.wire.VrrpVersion;
 import java.io.IOException;
 import java.nio.file.Path;

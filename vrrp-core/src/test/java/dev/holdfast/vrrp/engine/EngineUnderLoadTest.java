@@ -4,13 +4,13 @@ import static dev.holdfast.vrrp.engine.SpecBuilder.spec;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.holdfast.vrrp.election.VrrpState;
 import dev.holdfast.vrrp.engine.ffi.Layouts;
 import dev.holdfast.vrrp.engine.ffi.Libc;
 import dev.holdfast.vrrp.engine.ffi.Linux;
 import dev.holdfast.vrrp.engine.loop.FloodLimiter;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.status.InstanceStatus;
-import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.wire.Advertisement;
 import java.lang.foreign.Arena;

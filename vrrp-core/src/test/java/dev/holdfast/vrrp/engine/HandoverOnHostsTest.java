@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.holdfast.vrrp.election.TransitionReason;
+import dev.holdfast.vrrp.election.VirtualRouter;
+import dev.holdfast.vrrp.election.VrrpState;
 import dev.holdfast.vrrp.engine.status.HandoverResult;
 import dev.holdfast.vrrp.engine.status.HandoverResult.Outcome;
-import dev.holdfast.vrrp.fsm.TransitionReason;
-import dev.holdfast.vrrp.fsm.VirtualRouter;
-import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.policy.EffectivePriority;
 import java.time.Duration;
 import java.util.List;

@@ -4,10 +4,10 @@ import static dev.holdfast.vrrp.engine.SpecBuilder.spec;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.holdfast.vrrp.election.VrrpState;
 import dev.holdfast.vrrp.engine.spec.EngineSpec;
 import dev.holdfast.vrrp.engine.spec.EngineSpec.GroupSpec;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
-import dev.holdfast.vrrp.fsm.VrrpState;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

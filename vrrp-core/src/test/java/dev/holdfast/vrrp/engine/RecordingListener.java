@@ -1,11 +1,11 @@
 package dev.holdfast.vrrp.engine;
 
+import dev.holdfast.vrrp.election.TransitionReason;
+import dev.holdfast.vrrp.election.VrrpState;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.status.EngineListener;
 import dev.holdfast.vrrp.engine.status.LinkState;
 import dev.holdfast.vrrp.engine.status.VipConflict;
-import dev.holdfast.vrrp.fsm.TransitionReason;
-import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.wire.RejectReason;
 import java.util.List;
 import java.util.Map;

@@ -4,9 +4,9 @@ import static dev.holdfast.vrrp.engine.SpecBuilder.spec;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.holdfast.vrrp.election.VrrpState;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec.RivalPolicy;
 import dev.holdfast.vrrp.engine.status.HandoverResult;
-import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.wire.RejectReason;
 import java.time.Duration;
 import java.util.List;

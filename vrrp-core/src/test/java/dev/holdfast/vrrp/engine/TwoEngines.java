@@ -3,8 +3,8 @@ package dev.holdfast.vrrp.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.holdfast.vrrp.election.VrrpState;
 import dev.holdfast.vrrp.engine.status.InstanceStatus;
-import dev.holdfast.vrrp.fsm.VrrpState;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;

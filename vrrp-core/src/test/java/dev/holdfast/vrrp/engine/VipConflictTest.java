@@ -4,11 +4,11 @@ import static dev.holdfast.vrrp.engine.SpecBuilder.spec;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.holdfast.vrrp.election.VrrpState;
 import dev.holdfast.vrrp.engine.spec.AnnounceSpec;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.status.InstanceStatus;
 import dev.holdfast.vrrp.engine.status.VipConflict;
-import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.net.IpAddress;
 import java.time.Duration;
 import java.util.List;

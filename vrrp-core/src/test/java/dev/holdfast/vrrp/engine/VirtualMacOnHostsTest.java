@@ -4,11 +4,11 @@ import static dev.holdfast.vrrp.engine.SpecBuilder.spec;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.holdfast.vrrp.election.VirtualRouter;
+import dev.holdfast.vrrp.election.VrrpState;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.VirtualMac;
 import dev.holdfast.vrrp.engine.status.HandoverResult;
-import dev.holdfast.vrrp.fsm.VirtualRouter;
-import dev.holdfast.vrrp.fsm.VrrpState;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,12 +2,12 @@ package dev.holdfast.vrrp.policy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.vrrp.fsm.RouterSettings;
-import dev.holdfast.vrrp.fsm.TestSettings;
-import dev.holdfast.vrrp.fsm.TransitionReason;
-import dev.holdfast.vrrp.fsm.VirtualRouter;
-import dev.holdfast.vrrp.fsm.VrrpAction;
-import dev.holdfast.vrrp.fsm.VrrpState;
+import dev.holdfast.vrrp.election.RouterSettings;
+import dev.holdfast.vrrp.election.TestSettings;
+import dev.holdfast.vrrp.election.TransitionReason;
+import dev.holdfast.vrrp.election.VirtualRouter;
+import dev.holdfast.vrrp.election.VrrpAction;
+import dev.holdfast.vrrp.election.VrrpState;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.net.IpFamily;
 import dev.holdfast.vrrp.wire.VrrpVersion;

@@ -1,6 +1,6 @@
 package dev.holdfast.agent.cli.doctor;
 
-import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.agent.findings.Finding;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

@@ -1,5 +1,8 @@
 package dev.holdfast.agent.cli.doctor;
 
+import dev.holdfast.agent.findings.Finding;
+import dev.holdfast.agent.findings.FindingCode;
+import dev.holdfast.agent.findings.swarm.ForceFindings;
 import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.config.TrackConfig;
 import dev.holdfast.swarm.core.cluster.ApiReply;
@@ -7,9 +10,6 @@ import dev.holdfast.swarm.core.cluster.DaemonInfo;
 import dev.holdfast.swarm.core.cluster.Excerpt;
 import dev.holdfast.swarm.core.cluster.OverlayNetwork;
 import dev.holdfast.swarm.core.config.RecoveryPolicy;
-import dev.holdfast.swarm.core.finding.Finding;
-import dev.holdfast.swarm.core.finding.FindingCode;
-import dev.holdfast.swarm.core.finding.ForceFindings;
 import dev.holdfast.swarm.docker.DockerConnection;
 import dev.holdfast.swarm.docker.DockerServiceGateway;
 import dev.holdfast.swarm.docker.DockerWriteCheck;

@@ -1,11 +1,11 @@
 package dev.holdfast.agent.cli.doctor;
 
+import dev.holdfast.agent.findings.Finding;
+import dev.holdfast.agent.findings.FindingCode;
 import dev.holdfast.agent.monitoring.firewall.FirewallProbes;
 import dev.holdfast.agent.monitoring.firewall.RequiredTraffic;
 import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.swarm.core.cluster.ClusterFacts;
-import dev.holdfast.swarm.core.finding.Finding;
-import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.vrrp.net.IpFamily;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;

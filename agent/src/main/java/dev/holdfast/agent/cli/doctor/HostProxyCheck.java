@@ -1,10 +1,10 @@
 package dev.holdfast.agent.cli.doctor;
 
+import dev.holdfast.agent.findings.Finding;
+import dev.holdfast.agent.findings.FindingCode;
 import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.config.InstanceConfig;
 import dev.holdfast.swarm.core.cluster.Claimant;
-import dev.holdfast.swarm.core.finding.Finding;
-import dev.holdfast.swarm.core.finding.FindingCode;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

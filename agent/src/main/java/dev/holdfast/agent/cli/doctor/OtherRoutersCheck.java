@@ -1,7 +1,7 @@
 package dev.holdfast.agent.cli.doctor;
 
-import dev.holdfast.swarm.core.finding.Finding;
-import dev.holdfast.swarm.core.finding.FindingCode;
+import dev.holdfast.agent.findings.Finding;
+import dev.holdfast.agent.findings.FindingCode;
 import dev.holdfast.vrrp.engine.advertisement.ObservedAdvertisement;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.RouterId;

@@ -1,8 +1,8 @@
 package dev.holdfast.agent.cli.doctor;
 
+import dev.holdfast.agent.findings.Finding;
+import dev.holdfast.agent.findings.FindingCode;
 import dev.holdfast.agent.runtime.Capability;
-import dev.holdfast.swarm.core.finding.Finding;
-import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.net.IpFamily;
 import java.util.ArrayList;

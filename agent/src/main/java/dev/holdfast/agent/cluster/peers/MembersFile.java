@@ -1,8 +1,8 @@
 package dev.holdfast.agent.cluster.peers;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import dev.holdfast.swarm.core.finding.Finding;
-import dev.holdfast.swarm.core.finding.FindingCode;
+import dev.holdfast.agent.findings.Finding;
+import dev.holdfast.agent.findings.FindingCode;
 import dev.holdfast.swarm.core.peer.ClusterSetting;
 import dev.holdfast.swarm.core.peer.MemberList;
 import dev.holdfast.swarm.core.peer.SettingKey;

@@ -1,10 +1,10 @@
 package dev.holdfast.agent.cluster.peers;
 
+import dev.holdfast.agent.findings.Finding;
 import dev.holdfast.agent.runtime.ControlException;
 import dev.holdfast.config.HoldfastConfig.PeersConfig;
 import dev.holdfast.peer.PeerRefusal;
 import dev.holdfast.swarm.core.cluster.Endpoint;
-import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.peer.ClusterSetting;
 import dev.holdfast.swarm.core.peer.Member;
 import dev.holdfast.swarm.core.peer.MemberList;

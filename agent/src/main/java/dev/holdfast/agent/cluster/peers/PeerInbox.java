@@ -1,11 +1,11 @@
 package dev.holdfast.agent.cluster.peers;
 
+import dev.holdfast.agent.findings.FindingCode;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.peer.PeerLimits;
 import dev.holdfast.peer.PeerRefusal;
 import dev.holdfast.peer.RefusalLog.RefusalCounters;
 import dev.holdfast.swarm.api.PeerRequestHandler;
-import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.peer.ClusterSetting;
 import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.peer.MemberList;

@@ -3,7 +3,7 @@ package dev.holdfast.agent.cluster.peers;
 import dev.holdfast.swarm.core.peer.AddressReport;
 import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.time.Timestamp;
-import dev.holdfast.swarm.core.world.KnownPeers;
+import dev.holdfast.swarm.core.world.nodes.KnownPeers;
 import dev.holdfast.swarm.host.HealClock;
 import java.time.Duration;
 import java.util.List;

@@ -5,7 +5,7 @@ import dev.holdfast.peer.PeerRefusal;
 import dev.holdfast.peer.net.SocketAddresses;
 import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.peer.Member;
-import dev.holdfast.swarm.core.world.KnownPeers;
+import dev.holdfast.swarm.core.world.nodes.KnownPeers;
 import java.net.InetSocketAddress;
 import java.util.Comparator;
 import java.util.List;

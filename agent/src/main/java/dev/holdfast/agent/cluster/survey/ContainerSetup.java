@@ -1,9 +1,9 @@
 package dev.holdfast.agent.cluster.survey;
 
+import dev.holdfast.agent.findings.Finding;
+import dev.holdfast.agent.findings.FindingCode;
 import dev.holdfast.agent.runtime.Capability;
 import dev.holdfast.swarm.core.cluster.ApiReply;
-import dev.holdfast.swarm.core.finding.Finding;
-import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.docker.DockerConnection;
 import dev.holdfast.swarm.docker.OwnContainer;
 import java.io.IOException;

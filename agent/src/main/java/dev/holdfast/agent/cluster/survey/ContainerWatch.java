@@ -1,8 +1,8 @@
 package dev.holdfast.agent.cluster.survey;
 
+import dev.holdfast.agent.findings.Finding;
 import dev.holdfast.agent.runtime.schedule.Scheduler;
 import dev.holdfast.config.HoldfastConfig;
-import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.docker.OwnContainer;
 import java.nio.file.Path;
 import java.time.Duration;

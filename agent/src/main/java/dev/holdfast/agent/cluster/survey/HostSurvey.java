@@ -1,6 +1,9 @@
 package dev.holdfast.agent.cluster.survey;
 
 import dev.holdfast.agent.cluster.survey.InitRefusedException.InitRefusal;
+import dev.holdfast.agent.findings.Finding;
+import dev.holdfast.agent.findings.swarm.DataFindings;
+import dev.holdfast.agent.findings.swarm.SubnetOverlap;
 import dev.holdfast.config.HoldfastConfig.PeersConfig;
 import dev.holdfast.config.loader.HoconLoader;
 import dev.holdfast.swarm.api.ServiceGateway;
@@ -13,9 +16,6 @@ import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.Workload;
-import dev.holdfast.swarm.core.finding.DataFindings;
-import dev.holdfast.swarm.core.finding.Finding;
-import dev.holdfast.swarm.core.finding.SubnetOverlap;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.docker.DockerConnection;
 import dev.holdfast.swarm.docker.DockerServiceGateway;

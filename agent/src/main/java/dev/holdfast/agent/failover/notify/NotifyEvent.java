@@ -1,6 +1,6 @@
 package dev.holdfast.agent.failover.notify;
 
-import dev.holdfast.vrrp.fsm.VrrpState;
+import dev.holdfast.vrrp.election.VrrpState;
 import java.util.List;
 
 /**

@@ -4,7 +4,7 @@ import dev.holdfast.config.InstanceConfig;
 import dev.holdfast.config.TrackConfig.TrackerReference;
 import dev.holdfast.config.TrackerKind;
 import dev.holdfast.config.VrrpConfig;
-import dev.holdfast.swarm.core.world.AddressTracking;
+import dev.holdfast.swarm.core.world.traffic.AddressTracking;
 import dev.holdfast.vrrp.engine.status.LinkState;
 import dev.holdfast.vrrp.policy.EffectivePriority;
 import dev.holdfast.vrrp.policy.EffectivePriority.TrackerState;

@@ -1,7 +1,7 @@
 package dev.holdfast.agent.failover.vrrp;
 
+import dev.holdfast.vrrp.election.VrrpState;
 import dev.holdfast.vrrp.engine.spec.RouterId;
-import dev.holdfast.vrrp.fsm.VrrpState;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.function.Consumer;

@@ -1,9 +1,9 @@
 package dev.holdfast.agent.failover.vrrp;
 
 import dev.holdfast.swarm.core.peer.AllowedAddress;
+import dev.holdfast.vrrp.election.RouterSettings;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
-import dev.holdfast.vrrp.fsm.RouterSettings;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.wire.VrrpVersion;
 import java.math.BigInteger;

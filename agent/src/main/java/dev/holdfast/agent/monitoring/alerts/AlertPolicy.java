@@ -1,5 +1,7 @@
 package dev.holdfast.agent.monitoring.alerts;
 
+import dev.holdfast.agent.findings.Definition.Trait;
+import dev.holdfast.agent.findings.FindingCode;
 import dev.holdfast.agent.monitoring.history.AlertHistory;
 import dev.holdfast.agent.monitoring.history.DeliveryReceipt;
 import dev.holdfast.agent.monitoring.history.DeliveryReceipt.Alert;
@@ -11,8 +13,6 @@ import dev.holdfast.agent.monitoring.status.AlertStatus;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
 import dev.holdfast.agent.monitoring.status.HostReport;
 import dev.holdfast.agent.monitoring.status.Presence;
-import dev.holdfast.swarm.core.finding.Definition.Trait;
-import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.time.Timestamp;
 import java.net.InetSocketAddress;
 import java.time.Duration;

@@ -1,5 +1,8 @@
 package dev.holdfast.agent.monitoring.alerts;
 
+import dev.holdfast.agent.findings.Definition.Trait;
+import dev.holdfast.agent.findings.Finding;
+import dev.holdfast.agent.findings.FindingCode;
 import dev.holdfast.agent.monitoring.alerts.AlertPolicy.Draft;
 import dev.holdfast.agent.monitoring.history.AlertHistory;
 import dev.holdfast.agent.monitoring.history.AlertHistory.Failover;
@@ -16,9 +19,6 @@ import dev.holdfast.agent.runtime.text.HostCommands;
 import dev.holdfast.agent.runtime.text.Printable;
 import dev.holdfast.agent.runtime.text.Runbooks;
 import dev.holdfast.agent.runtime.text.TextFormat;
-import dev.holdfast.swarm.core.finding.Definition.Trait;
-import dev.holdfast.swarm.core.finding.Finding;
-import dev.holdfast.swarm.core.finding.FindingCode;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;

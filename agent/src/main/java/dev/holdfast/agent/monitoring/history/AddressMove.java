@@ -1,8 +1,8 @@
 package dev.holdfast.agent.monitoring.history;
 
 import dev.holdfast.agent.runtime.text.TextFormat;
+import dev.holdfast.vrrp.election.TransitionReason;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
-import dev.holdfast.vrrp.fsm.TransitionReason;
 import dev.holdfast.vrrp.net.IpAddress;
 import java.net.InetAddress;
 import java.time.Duration;

@@ -1,8 +1,8 @@
 package dev.holdfast.agent.monitoring.history;
 
+import dev.holdfast.agent.findings.Finding;
 import dev.holdfast.agent.monitoring.problems.Problem;
 import dev.holdfast.agent.runtime.text.Printable;
-import dev.holdfast.swarm.core.finding.Finding;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

@@ -1,7 +1,7 @@
 package dev.holdfast.agent.monitoring.history;
 
+import dev.holdfast.agent.findings.Finding;
 import dev.holdfast.agent.monitoring.problems.Problems;
-import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.time.Timestamp;
 import java.time.Duration;
 import java.time.Instant;

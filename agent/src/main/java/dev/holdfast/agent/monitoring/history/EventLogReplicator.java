@@ -7,7 +7,7 @@ import dev.holdfast.swarm.api.Peers;
 import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
-import dev.holdfast.swarm.core.world.KnownPeers;
+import dev.holdfast.swarm.core.world.nodes.KnownPeers;
 import dev.holdfast.swarm.host.HealClock;
 import java.io.IOException;
 import java.time.Duration;

@@ -1,9 +1,9 @@
 package dev.holdfast.agent.monitoring.history;
 
+import dev.holdfast.agent.findings.Finding;
 import dev.holdfast.agent.monitoring.problems.Problems;
 import dev.holdfast.agent.runtime.schedule.Scheduler;
 import dev.holdfast.swarm.api.Peers;
-import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.gate.Round;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;

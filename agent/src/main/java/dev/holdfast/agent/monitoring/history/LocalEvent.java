@@ -2,11 +2,11 @@ package dev.holdfast.agent.monitoring.history;
 
 import com.fasterxml.jackson.annotation.JsonEnumDefaultValue;
 import com.fasterxml.jackson.annotation.JsonInclude;
+import dev.holdfast.agent.findings.Finding;
+import dev.holdfast.agent.findings.FindingCode;
 import dev.holdfast.agent.monitoring.problems.Problem;
 import dev.holdfast.agent.monitoring.problems.Transition;
 import dev.holdfast.agent.runtime.text.Printable;
-import dev.holdfast.swarm.core.finding.Finding;
-import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.reason.LabeledEnum;
 import java.time.Duration;
 import java.util.List;

@@ -1,10 +1,10 @@
 package dev.holdfast.agent.monitoring.history;
 
+import dev.holdfast.agent.findings.Finding;
+import dev.holdfast.agent.findings.FindingCode;
 import dev.holdfast.agent.monitoring.problems.Problem;
 import dev.holdfast.agent.runtime.text.Printable;
 import dev.holdfast.swarm.core.cluster.SwarmInventory;
-import dev.holdfast.swarm.core.finding.Finding;
-import dev.holdfast.swarm.core.finding.FindingCode;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;

@@ -1,12 +1,12 @@
 package dev.holdfast.agent.monitoring.history;
 
+import dev.holdfast.agent.findings.Definition.Trait;
+import dev.holdfast.agent.findings.Finding;
 import dev.holdfast.agent.monitoring.problems.Problem;
 import dev.holdfast.agent.monitoring.problems.Problems;
 import dev.holdfast.agent.monitoring.problems.Transition;
 import dev.holdfast.agent.monitoring.status.Presence;
 import dev.holdfast.agent.runtime.text.TextFormat;
-import dev.holdfast.swarm.core.finding.Definition.Trait;
-import dev.holdfast.swarm.core.finding.Finding;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;

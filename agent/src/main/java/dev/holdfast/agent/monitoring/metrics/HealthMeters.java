@@ -1,9 +1,9 @@
 package dev.holdfast.agent.monitoring.metrics;
 
+import dev.holdfast.agent.findings.Finding;
+import dev.holdfast.agent.findings.FindingCode;
 import dev.holdfast.agent.monitoring.status.AgentSnapshot;
 import dev.holdfast.agent.monitoring.status.HostFindings;
-import dev.holdfast.swarm.core.finding.Finding;
-import dev.holdfast.swarm.core.finding.FindingCode;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;

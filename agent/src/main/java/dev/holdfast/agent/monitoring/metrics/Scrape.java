@@ -1,7 +1,7 @@
 package dev.holdfast.agent.monitoring.metrics;
 
+import dev.holdfast.agent.findings.Finding;
 import dev.holdfast.agent.monitoring.status.AgentSnapshot;
-import dev.holdfast.swarm.core.finding.Finding;
 import java.util.List;
 import java.util.Optional;
 

@@ -1,9 +1,9 @@
 package dev.holdfast.agent.monitoring.metrics;
 
 import dev.holdfast.agent.monitoring.status.AgentSnapshot;
+import dev.holdfast.vrrp.election.VrrpState;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.status.InstanceStatus;
-import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.wire.RejectReason;
 import io.micrometer.core.instrument.Tags;
 import java.util.List;

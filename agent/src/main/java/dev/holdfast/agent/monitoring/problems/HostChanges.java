@@ -1,14 +1,14 @@
 package dev.holdfast.agent.monitoring.problems;
 
+import dev.holdfast.agent.findings.Definition.Trait;
+import dev.holdfast.agent.findings.Finding;
+import dev.holdfast.agent.findings.FindingCode;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
 import dev.holdfast.agent.monitoring.status.ClusterReport.Agent;
 import dev.holdfast.agent.monitoring.status.ClusterReport.UnreachableReason;
 import dev.holdfast.agent.monitoring.status.ServiceList;
 import dev.holdfast.agent.monitoring.status.ServiceList.Service;
 import dev.holdfast.swarm.core.cluster.SwarmState;
-import dev.holdfast.swarm.core.finding.Definition.Trait;
-import dev.holdfast.swarm.core.finding.Finding;
-import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.time.Timestamp;
 import java.time.Duration;
 import java.util.HashMap;

@@ -1,8 +1,8 @@
 package dev.holdfast.agent.monitoring.problems;
 
-import dev.holdfast.swarm.core.finding.Definition.Trait;
-import dev.holdfast.swarm.core.finding.Finding;
-import dev.holdfast.swarm.core.finding.FindingCode;
+import dev.holdfast.agent.findings.Definition.Trait;
+import dev.holdfast.agent.findings.Finding;
+import dev.holdfast.agent.findings.FindingCode;
 import dev.holdfast.swarm.core.time.Timestamp;
 import java.time.Duration;
 import java.util.Optional;

@@ -1,8 +1,8 @@
 package dev.holdfast.agent.monitoring.problems;
 
+import dev.holdfast.agent.findings.Finding;
+import dev.holdfast.agent.findings.FindingCode;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
-import dev.holdfast.swarm.core.finding.Finding;
-import dev.holdfast.swarm.core.finding.FindingCode;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;

@@ -1,5 +1,8 @@
 package dev.holdfast.agent.monitoring.problems;
 
+import dev.holdfast.agent.findings.Definition.Trait;
+import dev.holdfast.agent.findings.Finding;
+import dev.holdfast.agent.findings.FindingCode;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
 import dev.holdfast.agent.monitoring.status.ClusterReport.UnreachableReason;
 import dev.holdfast.agent.monitoring.status.Presence;
@@ -9,9 +12,6 @@ import dev.holdfast.agent.runtime.text.HostCommands;
 import dev.holdfast.agent.runtime.text.Printable;
 import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.swarm.core.cluster.SwarmState;
-import dev.holdfast.swarm.core.finding.Definition.Trait;
-import dev.holdfast.swarm.core.finding.Finding;
-import dev.holdfast.swarm.core.finding.FindingCode;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

@@ -1,6 +1,6 @@
 package dev.holdfast.agent.monitoring.status;
 
-import dev.holdfast.vrrp.fsm.VrrpState;
+import dev.holdfast.vrrp.election.VrrpState;
 import java.net.InetAddress;
 import java.time.Instant;
 import java.util.ArrayList;

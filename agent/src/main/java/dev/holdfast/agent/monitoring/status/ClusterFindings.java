@@ -1,16 +1,16 @@
 package dev.holdfast.agent.monitoring.status;
 
 import dev.holdfast.agent.cluster.SettingStatus;
+import dev.holdfast.agent.findings.Definition.Trait;
+import dev.holdfast.agent.findings.Finding;
+import dev.holdfast.agent.findings.FindingCode;
+import dev.holdfast.agent.findings.RootCauses;
 import dev.holdfast.agent.monitoring.status.ClusterReport.Agent;
 import dev.holdfast.agent.monitoring.status.ClusterReport.UnreachableReason;
 import dev.holdfast.agent.runtime.text.Installation;
 import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.swarm.core.address.ServiceAddress;
 import dev.holdfast.swarm.core.cluster.NodeRole;
-import dev.holdfast.swarm.core.finding.Definition.Trait;
-import dev.holdfast.swarm.core.finding.Finding;
-import dev.holdfast.swarm.core.finding.FindingCode;
-import dev.holdfast.swarm.core.finding.RootCauses;
 import dev.holdfast.swarm.core.peer.SettingKey;
 import java.time.Duration;
 import java.time.Instant;

@@ -1,13 +1,13 @@
 package dev.holdfast.agent.monitoring.status;
 
 import dev.holdfast.agent.cluster.peers.PeersStatus;
+import dev.holdfast.agent.findings.FindingCode;
 import dev.holdfast.agent.monitoring.status.AddressGroup.Member;
 import dev.holdfast.agent.monitoring.status.ClusterReport.Agent;
 import dev.holdfast.agent.runtime.text.HostCommands;
 import dev.holdfast.agent.runtime.text.TextFormat;
-import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.reason.LabeledEnum;
-import dev.holdfast.vrrp.fsm.VrrpState;
+import dev.holdfast.vrrp.election.VrrpState;
 import java.time.Clock;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -8,7 +8,7 @@ import dev.holdfast.swarm.core.cluster.NodeRole;
 import dev.holdfast.swarm.core.cluster.NodeState;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.reason.LabeledEnum;
-import dev.holdfast.vrrp.fsm.VrrpState;
+import dev.holdfast.vrrp.election.VrrpState;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;

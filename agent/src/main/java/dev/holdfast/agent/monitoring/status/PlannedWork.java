@@ -3,7 +3,7 @@ package dev.holdfast.agent.monitoring.status;
 import dev.holdfast.swarm.core.peer.Member;
 import dev.holdfast.swarm.core.peer.MemberList;
 import dev.holdfast.swarm.core.time.Timestamp;
-import dev.holdfast.swarm.core.world.KnownPeers;
+import dev.holdfast.swarm.core.world.nodes.KnownPeers;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;

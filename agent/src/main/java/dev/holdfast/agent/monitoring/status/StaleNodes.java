@@ -1,13 +1,13 @@
 package dev.holdfast.agent.monitoring.status;
 
 import dev.holdfast.agent.cluster.peers.PeersStatus;
+import dev.holdfast.agent.findings.Definition.Trait;
+import dev.holdfast.agent.findings.Finding;
+import dev.holdfast.agent.findings.FindingCode;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
-import dev.holdfast.swarm.core.finding.Definition.Trait;
-import dev.holdfast.swarm.core.finding.Finding;
-import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.peer.Member;
-import dev.holdfast.swarm.core.world.TaskMap;
 import dev.holdfast.swarm.core.world.World;
+import dev.holdfast.swarm.core.world.services.TaskMap;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;

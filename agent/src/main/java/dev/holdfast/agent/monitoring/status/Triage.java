@@ -1,13 +1,13 @@
 package dev.holdfast.agent.monitoring.status;
 
-import dev.holdfast.swarm.core.finding.Definition.Trait;
-import dev.holdfast.swarm.core.finding.Finding;
-import dev.holdfast.swarm.core.finding.FindingCode;
+import dev.holdfast.agent.findings.Definition.Trait;
+import dev.holdfast.agent.findings.Finding;
+import dev.holdfast.agent.findings.FindingCode;
 import dev.holdfast.swarm.core.peer.Member;
 import dev.holdfast.swarm.core.services.ServiceHealth;
 import dev.holdfast.swarm.core.services.TaskHistory;
-import dev.holdfast.swarm.core.world.TaskMap;
 import dev.holdfast.swarm.core.world.World;
+import dev.holdfast.swarm.core.world.services.TaskMap;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;

@@ -2,6 +2,7 @@ package dev.holdfast.agent.monitoring.views;
 
 import dev.holdfast.agent.cluster.heal.HealerStatus;
 import dev.holdfast.agent.cluster.peers.PeersStatus;
+import dev.holdfast.agent.findings.Finding;
 import dev.holdfast.agent.monitoring.alerts.Alerts;
 import dev.holdfast.agent.monitoring.history.HistoryRecorder;
 import dev.holdfast.agent.monitoring.problems.ProblemTracker;
@@ -12,7 +13,6 @@ import dev.holdfast.agent.monitoring.status.ClusterReport;
 import dev.holdfast.agent.monitoring.status.HostFindings;
 import dev.holdfast.agent.monitoring.status.PlannedWork;
 import dev.holdfast.agent.runtime.schedule.Scheduler;
-import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.host.HealClock;
 import java.time.Duration;
 import java.util.List;

@@ -1,6 +1,6 @@
 package dev.holdfast.agent.runtime.text;
 
-import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.agent.findings.Finding;
 import dev.holdfast.swarm.core.reason.LabeledEnum;
 import java.util.List;
 import java.util.Map;

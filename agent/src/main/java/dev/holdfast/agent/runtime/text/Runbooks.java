@@ -1,6 +1,6 @@
 package dev.holdfast.agent.runtime.text;
 
-import dev.holdfast.swarm.core.finding.FindingCode;
+import dev.holdfast.agent.findings.FindingCode;
 import java.util.Optional;
 
 /**

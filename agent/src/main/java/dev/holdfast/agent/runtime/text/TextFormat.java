@@ -1,6 +1,6 @@
 package dev.holdfast.agent.runtime.text;
 
-import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.agent.findings.Finding;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;

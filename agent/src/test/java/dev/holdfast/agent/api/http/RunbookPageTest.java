@@ -2,8 +2,8 @@ package dev.holdfast.agent.api.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.agent.findings.FindingCode;
 import dev.holdfast.agent.runtime.text.Runbooks;
-import dev.holdfast.swarm.core.finding.FindingCode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

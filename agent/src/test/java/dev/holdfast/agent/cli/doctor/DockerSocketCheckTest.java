@@ -3,8 +3,8 @@ package dev.holdfast.agent.cli.doctor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.agent.api.control.ControlClient;
+import dev.holdfast.agent.findings.Finding;
 import dev.holdfast.keepalived.ConfigLoader;
-import dev.holdfast.swarm.core.finding.Finding;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.net.StandardProtocolFamily;

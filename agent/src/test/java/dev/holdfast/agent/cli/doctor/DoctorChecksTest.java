@@ -3,7 +3,7 @@ package dev.holdfast.agent.cli.doctor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.agent.Fixtures;
-import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.agent.findings.Finding;
 import dev.holdfast.vrrp.engine.advertisement.ObservedAdvertisement;
 import dev.holdfast.vrrp.engine.host.InterfaceInfo;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;

@@ -2,12 +2,12 @@ package dev.holdfast.agent.cli.doctor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.agent.findings.Finding;
+import dev.holdfast.agent.findings.FindingCode;
+import dev.holdfast.agent.findings.RootCauses;
 import dev.holdfast.agent.monitoring.firewall.FirewallProbes;
 import dev.holdfast.agent.monitoring.firewall.RequiredTraffic;
 import dev.holdfast.swarm.core.cluster.ClusterFacts;
-import dev.holdfast.swarm.core.finding.Finding;
-import dev.holdfast.swarm.core.finding.FindingCode;
-import dev.holdfast.swarm.core.finding.RootCauses;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

@@ -2,9 +2,9 @@ package dev.holdfast.agent.cli.doctor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.agent.findings.Finding;
 import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.config.loader.HoconLoader;
-import dev.holdfast.swarm.core.finding.Finding;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;

@@ -7,11 +7,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.holdfast.agent.cluster.peers.SettingAuthority.Role;
+import dev.holdfast.agent.findings.Finding;
 import dev.holdfast.agent.runtime.ControlException;
 import dev.holdfast.peer.ClusterSecret;
 import dev.holdfast.swarm.api.JoinTokens;
 import dev.holdfast.swarm.core.cluster.Secret;
-import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.peer.ClusterSetting;
 import dev.holdfast.swarm.core.peer.Member;
 import dev.holdfast.swarm.core.peer.MemberList;

@@ -20,7 +20,7 @@ import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.peer.SettingKey;
 import dev.holdfast.swarm.core.peer.StateVersion;
-import dev.holdfast.swarm.core.world.KnownPeers;
+import dev.holdfast.swarm.core.world.nodes.KnownPeers;
 import dev.holdfast.swarm.host.StateDirectory;
 import java.io.IOException;
 import java.net.InetAddress;

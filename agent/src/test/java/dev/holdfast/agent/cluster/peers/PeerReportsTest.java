@@ -3,7 +3,7 @@ package dev.holdfast.agent.cluster.peers;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.core.gate.HeartbeatFactory;
-import dev.holdfast.swarm.core.world.KnownPeers;
+import dev.holdfast.swarm.core.world.nodes.KnownPeers;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 

@@ -2,7 +2,7 @@ package dev.holdfast.agent.cluster.survey;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.swarm.core.finding.Finding;
+import dev.holdfast.agent.findings.Finding;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;

@@ -2,8 +2,8 @@ package dev.holdfast.agent.failover.vrrp;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.vrrp.election.VrrpState;
 import dev.holdfast.vrrp.engine.spec.RouterId;
-import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.net.IpFamily;
 import java.util.ArrayList;
 import java.util.List;

@@ -10,10 +10,10 @@ import static dev.holdfast.agent.monitoring.alerts.SimulatedCluster.suspended;
 import static dev.holdfast.agent.monitoring.alerts.SimulatedCluster.unplugged;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.agent.findings.Finding;
+import dev.holdfast.agent.findings.FindingCode;
 import dev.holdfast.agent.monitoring.alerts.SimulatedCluster.Fault;
 import dev.holdfast.agent.monitoring.history.Event;
-import dev.holdfast.swarm.core.finding.Finding;
-import dev.holdfast.swarm.core.finding.FindingCode;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;

@@ -17,7 +17,7 @@ import dev.holdfast.config.script.UnsafeScriptPath.ScriptWritePolicy;
 import dev.holdfast.swarm.api.Peers;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
-import dev.holdfast.swarm.core.world.KnownPeers;
+import dev.holdfast.swarm.core.world.nodes.KnownPeers;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

@@ -2,8 +2,8 @@ package dev.holdfast.agent.monitoring.alerts;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.agent.findings.Finding;
 import dev.holdfast.agent.monitoring.alerts.ScriptedCluster.Host;
-import dev.holdfast.swarm.core.finding.Finding;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;

@@ -1,6 +1,8 @@
 package dev.holdfast.agent.monitoring.alerts;
 
 import dev.holdfast.agent.cluster.peers.PeersStatus;
+import dev.holdfast.agent.findings.Finding;
+import dev.holdfast.agent.findings.FindingCode;
 import dev.holdfast.agent.monitoring.history.SimulatedHistory;
 import dev.holdfast.agent.monitoring.problems.ProblemTracker;
 import dev.holdfast.agent.monitoring.problems.Problems;
@@ -9,8 +11,6 @@ import dev.holdfast.agent.monitoring.status.ClusterReport;
 import dev.holdfast.agent.monitoring.status.HostReport;
 import dev.holdfast.agent.monitoring.status.Reports;
 import dev.holdfast.agent.runtime.text.JsonCodec;
-import dev.holdfast.swarm.core.finding.Finding;
-import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.time.Timestamp;
 import java.net.InetSocketAddress;
 import java.time.Duration;

@@ -2,10 +2,10 @@ package dev.holdfast.agent.monitoring.history;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.agent.findings.Finding;
+import dev.holdfast.agent.findings.FindingCode;
 import dev.holdfast.agent.monitoring.status.GoldenFile;
 import dev.holdfast.agent.runtime.text.JsonCodec;
-import dev.holdfast.swarm.core.finding.Finding;
-import dev.holdfast.swarm.core.finding.FindingCode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,8 +2,8 @@ package dev.holdfast.agent.monitoring.history;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.swarm.core.finding.Finding;
-import dev.holdfast.swarm.core.finding.FindingCode;
+import dev.holdfast.agent.findings.Finding;
+import dev.holdfast.agent.findings.FindingCode;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

@@ -1,10 +1,10 @@
 package dev.holdfast.agent.monitoring.history;
 
+import dev.holdfast.agent.findings.Finding;
 import dev.holdfast.agent.monitoring.problems.Problems;
-import dev.holdfast.swarm.core.finding.Finding;
 import dev.holdfast.swarm.core.gate.Round;
 import dev.holdfast.swarm.core.time.Timestamp;
-import dev.holdfast.swarm.core.world.KnownPeers;
+import dev.holdfast.swarm.core.world.nodes.KnownPeers;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

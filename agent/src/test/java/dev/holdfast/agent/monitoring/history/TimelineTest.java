@@ -2,8 +2,8 @@ package dev.holdfast.agent.monitoring.history;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.vrrp.election.TransitionReason;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
-import dev.holdfast.vrrp.fsm.TransitionReason;
 import dev.holdfast.vrrp.net.IpAddress;
 import java.time.Duration;
 import java.time.Instant;

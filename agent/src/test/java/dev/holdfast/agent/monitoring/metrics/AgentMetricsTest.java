@@ -2,12 +2,12 @@ package dev.holdfast.agent.monitoring.metrics;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.agent.findings.Finding;
+import dev.holdfast.agent.findings.FindingCode;
 import dev.holdfast.agent.monitoring.status.AgentSnapshot;
 import dev.holdfast.agent.monitoring.status.HostReport;
 import dev.holdfast.agent.monitoring.status.ReportCodec;
 import dev.holdfast.agent.runtime.text.JsonCodec;
-import dev.holdfast.swarm.core.finding.Finding;
-import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.plan.Action;
 import java.io.IOException;
 import java.time.Duration;

@@ -2,12 +2,12 @@ package dev.holdfast.agent.monitoring.problems;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.agent.findings.Finding;
+import dev.holdfast.agent.findings.FindingCode;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
 import dev.holdfast.agent.monitoring.status.HostReport;
 import dev.holdfast.agent.monitoring.status.Reports;
 import dev.holdfast.agent.runtime.text.JsonCodec;
-import dev.holdfast.swarm.core.finding.Finding;
-import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.time.Timestamp;
 import java.time.Duration;
 import java.time.Instant;

@@ -3,10 +3,10 @@ package dev.holdfast.agent.monitoring.status;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.holdfast.agent.findings.Finding;
+import dev.holdfast.agent.findings.FindingCode;
 import dev.holdfast.agent.runtime.text.JsonCodec;
 import dev.holdfast.agent.runtime.text.TextFormat;
-import dev.holdfast.swarm.core.finding.Finding;
-import dev.holdfast.swarm.core.finding.FindingCode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** Tests the catalog of findings as a whole, and the way of a finding from another host to the text that is shown. */
 class FindingCatalogTest {
     private static final Path CATALOG =
-            Path.of("../swarm-heal/src/main/java/dev/holdfast/swarm/core/finding/FindingCode.java");
+            Path.of("../swarm-heal/src/main/java/dev/holdfast/agent/findings/FindingCode.java");
 
     /** The values that {@link Finding} provides itself, or names with a constant. */
     private static final Set<String> BUILT_IN = Set.of(

@@ -3,7 +3,7 @@ package dev.holdfast.agent.runtime.systemd;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
-import dev.holdfast.vrrp.fsm.VrrpState;
+import dev.holdfast.vrrp.election.VrrpState;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;

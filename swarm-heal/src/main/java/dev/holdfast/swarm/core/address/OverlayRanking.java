@@ -2,11 +2,11 @@ package dev.holdfast.swarm.core.address;
 
 import dev.holdfast.swarm.core.cluster.OverlayOutcome;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
-import dev.holdfast.swarm.core.world.AddressTracking;
-import dev.holdfast.swarm.core.world.Measurements;
-import dev.holdfast.swarm.core.world.PollRequest;
-import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.World;
+import dev.holdfast.swarm.core.world.queries.PollRequest;
+import dev.holdfast.swarm.core.world.queries.Query;
+import dev.holdfast.swarm.core.world.traffic.AddressTracking;
+import dev.holdfast.swarm.core.world.traffic.Measurements;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Collections;

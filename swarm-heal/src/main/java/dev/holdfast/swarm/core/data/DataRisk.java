@@ -3,7 +3,7 @@ package dev.holdfast.swarm.core.data;
 import dev.holdfast.swarm.core.cluster.Excerpt;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.plan.Operation;
-import dev.holdfast.swarm.core.world.TaskMap;
+import dev.holdfast.swarm.core.world.services.TaskMap;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;

@@ -2,10 +2,10 @@ package dev.holdfast.swarm.core.data;
 
 import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.peer.Heartbeat;
-import dev.holdfast.swarm.core.world.KnownPeers;
-import dev.holdfast.swarm.core.world.Query;
-import dev.holdfast.swarm.core.world.TaskMap;
 import dev.holdfast.swarm.core.world.World;
+import dev.holdfast.swarm.core.world.nodes.KnownPeers;
+import dev.holdfast.swarm.core.world.queries.Query;
+import dev.holdfast.swarm.core.world.services.TaskMap;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;

@@ -5,8 +5,8 @@ import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.config.SwarmConfig;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
-import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.World;
+import dev.holdfast.swarm.core.world.queries.Query;
 import java.util.Optional;
 
 /**

@@ -4,8 +4,8 @@ import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.time.Timestamp;
-import dev.holdfast.swarm.core.world.ActionHistory;
 import dev.holdfast.swarm.core.world.World;
+import dev.holdfast.swarm.core.world.actions.ActionHistory;
 import java.util.Optional;
 
 /**

@@ -2,9 +2,9 @@ package dev.holdfast.swarm.core.force;
 
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
-import dev.holdfast.swarm.core.world.PollRequest;
-import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.World;
+import dev.holdfast.swarm.core.world.queries.PollRequest;
+import dev.holdfast.swarm.core.world.queries.Query;
 import java.time.Duration;
 import java.util.Optional;
 

@@ -3,8 +3,8 @@ package dev.holdfast.swarm.core.force;
 import dev.holdfast.swarm.core.config.HealConfig;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.time.Timestamp;
-import dev.holdfast.swarm.core.world.ActionHistory;
 import dev.holdfast.swarm.core.world.World;
+import dev.holdfast.swarm.core.world.actions.ActionHistory;
 import java.time.Duration;
 
 /**

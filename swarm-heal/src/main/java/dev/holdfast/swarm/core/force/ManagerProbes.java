@@ -5,10 +5,10 @@ import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.ProbeOutcome;
 import dev.holdfast.swarm.core.reason.LabeledEnum;
 import dev.holdfast.swarm.core.time.Timestamp;
-import dev.holdfast.swarm.core.world.OperatorRequest;
-import dev.holdfast.swarm.core.world.ProbeHistory;
-import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.World;
+import dev.holdfast.swarm.core.world.actions.OperatorRequest;
+import dev.holdfast.swarm.core.world.leader.ProbeHistory;
+import dev.holdfast.swarm.core.world.queries.Query;
 import java.time.Duration;
 import java.util.Optional;
 

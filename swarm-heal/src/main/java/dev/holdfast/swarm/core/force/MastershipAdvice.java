@@ -1,9 +1,9 @@
 package dev.holdfast.swarm.core.force;
 
 import dev.holdfast.swarm.core.peer.Heartbeat;
-import dev.holdfast.swarm.core.world.KnownPeers;
-import dev.holdfast.swarm.core.world.LeaderWait;
 import dev.holdfast.swarm.core.world.World;
+import dev.holdfast.swarm.core.world.leader.LeaderWait;
+import dev.holdfast.swarm.core.world.nodes.KnownPeers;
 import java.time.Duration;
 import java.util.List;
 

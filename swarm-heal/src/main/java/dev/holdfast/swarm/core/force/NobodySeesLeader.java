@@ -4,8 +4,8 @@ import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
-import dev.holdfast.swarm.core.world.OperatorRequest;
 import dev.holdfast.swarm.core.world.World;
+import dev.holdfast.swarm.core.world.actions.OperatorRequest;
 import java.util.Optional;
 import java.util.stream.Collectors;
 

@@ -3,8 +3,8 @@ package dev.holdfast.swarm.core.force;
 import dev.holdfast.swarm.core.cluster.ClusterFacts;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
-import dev.holdfast.swarm.core.world.LocalFacts;
 import dev.holdfast.swarm.core.world.World;
+import dev.holdfast.swarm.core.world.queries.LocalFacts;
 import java.util.Optional;
 
 /**

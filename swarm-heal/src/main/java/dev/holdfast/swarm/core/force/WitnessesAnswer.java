@@ -3,8 +3,8 @@ package dev.holdfast.swarm.core.force;
 import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
-import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.World;
+import dev.holdfast.swarm.core.world.queries.Query;
 import java.util.Optional;
 
 /**

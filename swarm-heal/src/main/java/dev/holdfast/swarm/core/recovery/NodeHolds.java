@@ -1,9 +1,9 @@
 package dev.holdfast.swarm.core.recovery;
 
 import dev.holdfast.swarm.core.cluster.SwarmNode;
-import dev.holdfast.swarm.core.world.PollRequest;
-import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.World;
+import dev.holdfast.swarm.core.world.queries.PollRequest;
+import dev.holdfast.swarm.core.world.queries.Query;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

@@ -4,7 +4,7 @@ import java.time.Duration;
 
 /**
  * The timeouts and polling intervals of this package. A whole recovery is also limited by
- * {@link dev.holdfast.swarm.core.world.Outcomes#MAX_AGE}.
+ * {@link dev.holdfast.swarm.core.world.actions.Outcomes#MAX_AGE}.
  */
 final class Timing {
     /** Swarm replaces the tasks that a forced recovery has stopped within this time. */

@@ -13,8 +13,8 @@ import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.DryRun;
 import dev.holdfast.swarm.core.world.Observation;
-import dev.holdfast.swarm.core.world.PollRequest;
 import dev.holdfast.swarm.core.world.World;
+import dev.holdfast.swarm.core.world.queries.PollRequest;
 import java.time.Duration;
 import java.util.Optional;
 

@@ -5,6 +5,7 @@ import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.time.Timed;
 import dev.holdfast.swarm.core.time.Timestamp;
+import dev.holdfast.swarm.core.world.queries.Query;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

@@ -5,6 +5,15 @@ import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.peer.ForeignForce;
 import dev.holdfast.swarm.core.time.Timed;
+import dev.holdfast.swarm.core.world.leader.ForeignForceDetector;
+import dev.holdfast.swarm.core.world.leader.LeaderWait;
+import dev.holdfast.swarm.core.world.leader.OneWayPartition;
+import dev.holdfast.swarm.core.world.leader.RaftState;
+import dev.holdfast.swarm.core.world.nodes.KnownManagers;
+import dev.holdfast.swarm.core.world.nodes.NodeRoles;
+import dev.holdfast.swarm.core.world.queries.Query;
+import dev.holdfast.swarm.core.world.services.TaskMap;
+import dev.holdfast.swarm.core.world.traffic.LoadBalancerGossip;
 import java.util.List;
 import java.util.Optional;
 

@@ -1,6 +1,8 @@
 package dev.holdfast.swarm.core.world;
 
 import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.world.queries.PollRequest;
+import dev.holdfast.swarm.core.world.queries.Query;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

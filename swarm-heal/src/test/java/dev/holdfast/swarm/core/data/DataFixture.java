@@ -1,5 +1,7 @@
 package dev.holdfast.swarm.core.data;
 
+import dev.holdfast.agent.findings.FindingCode;
+import dev.holdfast.agent.findings.swarm.DataFindings;
 import dev.holdfast.swarm.core.ForceFixtures;
 import dev.holdfast.swarm.core.NodeBuilder;
 import dev.holdfast.swarm.core.ServiceBuilder;
@@ -19,8 +21,6 @@ import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.cluster.Workload;
-import dev.holdfast.swarm.core.finding.DataFindings;
-import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.peer.AddressReport;
 import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.peer.StateVersion;
@@ -28,7 +28,7 @@ import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.rules.Rules;
-import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.world.queries.Query;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;

@@ -2,6 +2,8 @@ package dev.holdfast.swarm.core.data;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.agent.findings.FindingCode;
+import dev.holdfast.agent.findings.swarm.DataFindings;
 import dev.holdfast.swarm.core.NodeBuilder;
 import dev.holdfast.swarm.core.ServiceBuilder;
 import dev.holdfast.swarm.core.WorldBuilder;
@@ -13,8 +15,6 @@ import dev.holdfast.swarm.core.cluster.OwnNode;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.config.RecoveryPolicy;
-import dev.holdfast.swarm.core.finding.DataFindings;
-import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.gate.Gate;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
@@ -22,8 +22,8 @@ import dev.holdfast.swarm.core.plan.RequiredPolicy;
 import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.rules.Rules;
-import dev.holdfast.swarm.core.world.Query;
 import dev.holdfast.swarm.core.world.World;
+import dev.holdfast.swarm.core.world.queries.Query;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;

@@ -2,6 +2,7 @@ package dev.holdfast.swarm.core.data;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.agent.findings.FindingCode;
 import dev.holdfast.swarm.core.NodeBuilder;
 import dev.holdfast.swarm.core.WorldBuilder;
 import dev.holdfast.swarm.core.cluster.Availability;
@@ -10,12 +11,11 @@ import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.config.RecoveryPolicy;
-import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.gate.HeartbeatFactory;
 import dev.holdfast.swarm.core.rules.OwnManagerReport;
 import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.world.Observation;
-import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.world.queries.Query;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.Optional;

@@ -2,13 +2,13 @@ package dev.holdfast.swarm.core.data;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.agent.findings.Finding;
+import dev.holdfast.agent.findings.FindingCode;
+import dev.holdfast.agent.findings.swarm.DataFindings;
 import dev.holdfast.swarm.core.ServiceBuilder;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.data.PinCandidate.Status;
-import dev.holdfast.swarm.core.finding.DataFindings;
-import dev.holdfast.swarm.core.finding.Finding;
-import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.rules.Rules;
 import java.util.Optional;
 import java.util.function.Consumer;

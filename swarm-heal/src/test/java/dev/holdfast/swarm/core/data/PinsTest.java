@@ -2,6 +2,8 @@ package dev.holdfast.swarm.core.data;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.agent.findings.FindingCode;
+import dev.holdfast.agent.findings.swarm.DataFindings;
 import dev.holdfast.swarm.core.NodeBuilder;
 import dev.holdfast.swarm.core.WorldBuilder;
 import dev.holdfast.swarm.core.cluster.ApiReply;
@@ -13,14 +15,12 @@ import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.config.RecoveryPolicy;
-import dev.holdfast.swarm.core.finding.DataFindings;
-import dev.holdfast.swarm.core.finding.FindingCode;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.world.Observation;
-import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.world.queries.Query;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -2,15 +2,15 @@ package dev.holdfast.swarm.core.data;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.agent.findings.Finding;
+import dev.holdfast.agent.findings.FindingCode;
+import dev.holdfast.agent.findings.RootCauses;
+import dev.holdfast.agent.findings.swarm.DataFindings;
 import dev.holdfast.swarm.core.cluster.Availability;
 import dev.holdfast.swarm.core.cluster.DataLocation;
 import dev.holdfast.swarm.core.cluster.SharedVolume;
 import dev.holdfast.swarm.core.cluster.TaskState;
-import dev.holdfast.swarm.core.finding.DataFindings;
-import dev.holdfast.swarm.core.finding.Finding;
-import dev.holdfast.swarm.core.finding.FindingCode;
-import dev.holdfast.swarm.core.finding.RootCauses;
-import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.world.queries.Query;
 import java.time.Instant;
 import java.util.Map;
 import java.util.stream.Stream;

@@ -14,7 +14,7 @@ import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.whatif.Forecaster;
-import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.world.queries.Query;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

@@ -19,10 +19,10 @@ import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
-import dev.holdfast.swarm.core.world.LocalFacts;
 import dev.holdfast.swarm.core.world.Observation;
-import dev.holdfast.swarm.core.world.OperatorRequest;
-import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.world.actions.OperatorRequest;
+import dev.holdfast.swarm.core.world.queries.LocalFacts;
+import dev.holdfast.swarm.core.world.queries.Query;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 

@@ -22,7 +22,7 @@ import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.Observation;
-import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.world.queries.Query;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;

@@ -12,7 +12,7 @@ import dev.holdfast.swarm.core.cluster.SwarmClassifier;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.reason.Reason;
-import dev.holdfast.swarm.core.world.LocalFacts;
+import dev.holdfast.swarm.core.world.queries.LocalFacts;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;

@@ -8,10 +8,10 @@ import static dev.holdfast.swarm.core.force.FakeCluster.RECOVERY_DELAY;
 import static dev.holdfast.swarm.core.force.FakeCluster.ROUND;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.agent.findings.swarm.ForceFindings;
 import dev.holdfast.swarm.core.cluster.NodeRole;
 import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.config.Witness;
-import dev.holdfast.swarm.core.finding.ForceFindings;
 import dev.holdfast.swarm.core.peer.StateVersion;
 import dev.holdfast.swarm.core.reason.Reason;
 import java.time.Duration;

@@ -14,7 +14,7 @@ import dev.holdfast.swarm.core.cluster.ForceRequest;
 import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
-import dev.holdfast.swarm.core.world.SuspectedQuorumLoss;
+import dev.holdfast.swarm.core.world.leader.SuspectedQuorumLoss;
 import java.time.Duration;
 import java.util.Optional;
 

@@ -8,7 +8,7 @@ import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Result;
-import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.world.queries.Query;
 import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.params.ParameterizedTest;

@@ -2,10 +2,10 @@ package dev.holdfast.swarm.core.rules;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.agent.findings.Finding;
+import dev.holdfast.agent.findings.FindingCode;
+import dev.holdfast.agent.findings.swarm.Findings;
 import dev.holdfast.swarm.core.cluster.SwarmState;
-import dev.holdfast.swarm.core.finding.Finding;
-import dev.holdfast.swarm.core.finding.FindingCode;
-import dev.holdfast.swarm.core.finding.Findings;
 import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.recovery.Recovery.Phase;
 import dev.holdfast.swarm.core.recovery.RecoveryProgress;

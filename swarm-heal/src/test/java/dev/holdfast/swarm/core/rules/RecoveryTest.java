@@ -2,6 +2,9 @@ package dev.holdfast.swarm.core.rules;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.agent.findings.Finding;
+import dev.holdfast.agent.findings.FindingCode;
+import dev.holdfast.agent.findings.swarm.Findings;
 import dev.holdfast.swarm.core.NodeBuilder;
 import dev.holdfast.swarm.core.SnapshotBuilder;
 import dev.holdfast.swarm.core.TaskBuilder;
@@ -20,9 +23,6 @@ import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.config.RecoveryPolicy;
-import dev.holdfast.swarm.core.finding.Finding;
-import dev.holdfast.swarm.core.finding.FindingCode;
-import dev.holdfast.swarm.core.finding.Findings;
 import dev.holdfast.swarm.core.peer.ForceReport;
 import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.plan.Action;
@@ -31,7 +31,7 @@ import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.recovery.NodeHolds;
 import dev.holdfast.swarm.core.recovery.Recovery;
-import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.world.queries.Query;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;

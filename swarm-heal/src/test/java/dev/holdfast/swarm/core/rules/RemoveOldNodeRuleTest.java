@@ -26,7 +26,7 @@ import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.Observation;
-import dev.holdfast.swarm.core.world.Readmission;
+import dev.holdfast.swarm.core.world.nodes.Readmission;
 import java.time.Duration;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;

@@ -10,7 +10,7 @@ import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.plan.Plan;
-import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.world.queries.Query;
 import java.util.List;
 import java.util.Optional;
 

@@ -2,6 +2,8 @@ package dev.holdfast.swarm.core.rules;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.agent.findings.Finding;
+import dev.holdfast.agent.findings.swarm.ServiceFindings;
 import dev.holdfast.swarm.core.ServiceBuilder;
 import dev.holdfast.swarm.core.TaskBuilder;
 import dev.holdfast.swarm.core.cluster.ApiReply;
@@ -11,9 +13,7 @@ import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.cluster.Workload;
-import dev.holdfast.swarm.core.finding.Finding;
-import dev.holdfast.swarm.core.finding.ServiceFindings;
-import dev.holdfast.swarm.core.world.Query;
+import dev.holdfast.swarm.core.world.queries.Query;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;

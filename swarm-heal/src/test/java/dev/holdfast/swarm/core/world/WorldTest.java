@@ -7,6 +7,7 @@ import dev.holdfast.swarm.core.WorldBuilder;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.time.Timestamp;
+import dev.holdfast.swarm.core.world.queries.Query;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.Optional;

@@ -1,5 +1,6 @@
 package dev.holdfast.vrrp.engine.advertisement;
 
+import dev.holdfast.vrrp.election.VirtualRouter;
 import dev.holdfast.vrrp.engine.advertisement.AdvertisementDispatcher.AdvertisementReceiver;
 import dev.holdfast.vrrp.engine.raw.RawSocket;
 import dev.holdfast.vrrp.engine.raw.ReceivedDatagram;
@@ -8,7 +9,6 @@ import dev.holdfast.vrrp.engine.spec.Transport;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.engine.status.InstanceStatus.ClockDifference;
 import dev.holdfast.vrrp.engine.status.InstanceStatus.RejectedSender;
-import dev.holdfast.vrrp.fsm.VirtualRouter;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.wire.AdvertisementReader;
 import dev.holdfast.vrrp.wire.HmacSettings.HmacMode;

@@ -1,14 +1,14 @@
 package dev.holdfast.vrrp.engine.advertisement;
 
+import dev.holdfast.vrrp.election.RouterSettings;
+import dev.holdfast.vrrp.election.VirtualRouter;
+import dev.holdfast.vrrp.election.VrrpState;
 import dev.holdfast.vrrp.engine.ffi.Errno;
 import dev.holdfast.vrrp.engine.raw.AdvertisementFrames;
 import dev.holdfast.vrrp.engine.raw.RawSocket;
 import dev.holdfast.vrrp.engine.raw.ReceivedDatagram;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.Transport;
-import dev.holdfast.vrrp.fsm.RouterSettings;
-import dev.holdfast.vrrp.fsm.VirtualRouter;
-import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.wire.Advertisement;
 import java.nio.ByteBuffer;

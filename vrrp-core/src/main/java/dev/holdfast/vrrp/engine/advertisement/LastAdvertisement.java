@@ -1,6 +1,6 @@
 package dev.holdfast.vrrp.engine.advertisement;
 
-import dev.holdfast.vrrp.fsm.TransitionReason;
+import dev.holdfast.vrrp.election.TransitionReason;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.net.IpFamily;
 import java.time.Duration;

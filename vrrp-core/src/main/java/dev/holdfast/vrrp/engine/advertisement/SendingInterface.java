@@ -1,5 +1,6 @@
 package dev.holdfast.vrrp.engine.advertisement;
 
+import dev.holdfast.vrrp.election.RouterSettings;
 import dev.holdfast.vrrp.engine.host.VirtualMacLink;
 import dev.holdfast.vrrp.engine.netlink.HostAddress;
 import dev.holdfast.vrrp.engine.netlink.Link;
@@ -8,7 +9,6 @@ import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.Transport;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.engine.status.LinkState;
-import dev.holdfast.vrrp.fsm.RouterSettings;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.net.IpFamily;
 import java.util.HashSet;

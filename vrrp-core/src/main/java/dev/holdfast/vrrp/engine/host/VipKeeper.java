@@ -1,12 +1,12 @@
 package dev.holdfast.vrrp.engine.host;
 
+import dev.holdfast.vrrp.election.RouterSettings;
 import dev.holdfast.vrrp.engine.loop.EngineLoop;
 import dev.holdfast.vrrp.engine.netlink.HostAddress;
 import dev.holdfast.vrrp.engine.netlink.Link;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.engine.status.InstanceErrorLog;
-import dev.holdfast.vrrp.fsm.RouterSettings;
 import dev.holdfast.vrrp.net.IpFamily;
 import java.nio.file.Path;
 import java.util.List;

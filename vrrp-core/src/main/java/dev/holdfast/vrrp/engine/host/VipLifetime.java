@@ -1,8 +1,8 @@
 package dev.holdfast.vrrp.engine.host;
 
+import dev.holdfast.vrrp.election.RouterSettings;
+import dev.holdfast.vrrp.election.TimerMath;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
-import dev.holdfast.vrrp.fsm.RouterSettings;
-import dev.holdfast.vrrp.fsm.TimerMath;
 
 /**
  * Tracks when an instance's VIPs must be renewed. The VIPs have a limited lifetime, so that the kernel removes them if

@@ -1,8 +1,8 @@
 package dev.holdfast.vrrp.engine.spec;
 
-import dev.holdfast.vrrp.fsm.RouterSettings;
-import dev.holdfast.vrrp.fsm.TimerMath;
-import dev.holdfast.vrrp.fsm.VrrpState;
+import dev.holdfast.vrrp.election.RouterSettings;
+import dev.holdfast.vrrp.election.TimerMath;
+import dev.holdfast.vrrp.election.VrrpState;
 import dev.holdfast.vrrp.net.IpFamily;
 import dev.holdfast.vrrp.wire.Advertisement;
 import dev.holdfast.vrrp.wire.Authentication;
@@ -344,7 +344,7 @@ public record InstanceSpec(
     }
 
     /**
-     * How a MASTER responds to another MASTER's advertisements; see {@link dev.holdfast.vrrp.fsm.RouterSettings}.
+     * How a MASTER responds to another MASTER's advertisements; see {@link dev.holdfast.vrrp.election.RouterSettings}.
      *
      * @param lowerPriorityNoAdvertisement send no advertisement in reply to a lower priority
      * @param higherPrioritySendAdvertisement send a last advertisement in reply to a higher priority

@@ -1,8 +1,8 @@
 package dev.holdfast.vrrp.engine.status;
 
+import dev.holdfast.vrrp.election.TransitionReason;
+import dev.holdfast.vrrp.election.VrrpState;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
-import dev.holdfast.vrrp.fsm.TransitionReason;
-import dev.holdfast.vrrp.fsm.VrrpState;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.wire.RejectReason;
 import java.time.Duration;

@@ -1,6 +1,6 @@
 package dev.holdfast.vrrp.engine.status;
 
-import dev.holdfast.vrrp.fsm.VrrpState;
+import dev.holdfast.vrrp.election.VrrpState;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;

@@ -1,6 +1,6 @@
 package dev.holdfast.vrrp.engine.status;
 
-import dev.holdfast.vrrp.fsm.VrrpState;
+import dev.holdfast.vrrp.election.VrrpState;
 import dev.holdfast.vrrp.net.IpAddress;
 import java.time.Duration;
 import java.util.Optional;
