@@ -16,6 +16,7 @@ import dev.holdfast.swarm.core.recovery.RejoinGossipRule;
 import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.core.world.actions.ActionHistory;
+import dev.holdfast.swarm.core.world.nodes.KnownPeers;
 import dev.holdfast.swarm.core.world.queries.LocalFacts;
 import dev.holdfast.swarm.core.world.queries.Query;
 import dev.holdfast.swarm.core.world.queries.QueryResults;
@@ -79,21 +80,29 @@ public final class HeartbeatFactory {
 
     private static Heartbeat.Containers containers(World world) {
         Optional<List<TaskContainer>> containers = world.successfulResult(new Query.ListTaskContainers());
-        // While there is a leader, Swarm's task list shows what runs where, so the report can omit the services. The
-        // exception is a node that Holdfast has drained: it may still run tasks that were started by a leader whose
-        // state a forced recovery has since replaced, and the task list does not include those.
-        boolean listsServices = freshSnapshot(world)
-                .filter(snapshot -> snapshot.state() != SwarmState.HAS_LEADER
-                        || snapshot.self()
-                                .filter(SwarmNode::isDrainedByHoldfast)
-                                .isPresent())
-                .isPresent();
         return new Heartbeat.Containers(
-                listsServices ? containers.map(TaskContainer::serviceIds) : Optional.empty(),
+                listsServices(world) ? containers.map(TaskContainer::serviceIds) : Optional.empty(),
                 containers.filter(_ -> !isContainerListOverdue(world)).map(TaskContainer::dataByService),
                 world.sharedVolumes().keySet(),
                 TaskContainer.unreadyTaskIds(world.containers()),
                 world.successfulResult(new Query.ListStandaloneData()));
+    }
+
+    /**
+     * Returns whether the report has to list the running services. While there is a leader, Swarm's task list shows
+     * them, except for those that another leader has started, before a forced recovery replaced its state.
+     */
+    private static boolean listsServices(World world) {
+        if (world.peerReports(KnownPeers.PRESENCE_TIMEOUT).stream()
+                .anyMatch(report -> report.healing().forces().hasQuarantine())) {
+            return true;
+        }
+        SwarmSnapshot snapshot = freshSnapshot(world).orElse(null);
+        return snapshot != null
+                && (snapshot.state() != SwarmState.HAS_LEADER
+                        || snapshot.self()
+                                .filter(SwarmNode::isDrainedByHoldfast)
+                                .isPresent());
     }
 
     /**

@@ -21,4 +21,9 @@ public record ForceReport(
     public boolean isQuarantine(Quarantine.Phase phase) {
         return quarantine.equals(Optional.of(phase));
     }
+
+    /** Returns whether the agent still expects an old manager back, whether or not it blocks that manager. */
+    public boolean hasQuarantine() {
+        return isQuarantine(Quarantine.Phase.ACTIVE) || isQuarantine(Quarantine.Phase.WATCHING);
+    }
 }

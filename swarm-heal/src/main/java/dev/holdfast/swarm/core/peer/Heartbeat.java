@@ -68,8 +68,8 @@ public record Heartbeat(
      * into one message.
      *
      * @param runningServices the IDs of the services that have a container on the host. A manager with a leader omits
-     *     them, because Swarm's task list has the same information, unless Holdfast has drained its node. They are also
-     *     omitted if there are more than {@link #MAX_SERVICES}
+     *     them, because Swarm's task list has the same information, unless Holdfast has drained its node or another
+     *     host has a quarantine. They are also omitted if there are more than {@link #MAX_SERVICES}
      * @param dataLocations where the containers store their data, by service ID, if that is known
      * @param sharedVolumes the old containers that use, or have recently used, the data of their service's next task
      * @param unreadyTasks the IDs of the tasks whose containers have a health check and are not passing it

@@ -32,10 +32,9 @@ final class NodeDownHold {
      */
     static Optional<Hold> find(SwarmNode node, World world) {
         if (!node.isReady()) {
-            return Optional.of(PAUSE)
-                    .filter(_ -> node.isCordoned()
-                            || (NodeLoss.hasFailed(node, world)
-                                    && Writers.of(world).existOn(node)));
+            boolean needsPause = node.isCordoned()
+                    || (NodeLoss.hasFailed(node, world) && Writers.of(world).existOn(node));
+            return needsPause ? Optional.of(PAUSE) : Optional.empty();
         }
         return (node.isCordoned() ? findEndOfDownRisk(node, world) : findWarningSign(node, world)).map(PAUSE::until);
     }
@@ -47,9 +46,11 @@ final class NodeDownHold {
         // its quorum. Swarm allows only one write at a time (MemoryStore.updateLock in SwarmKit), so the blocked pause
         // keeps it from logging the node as Down, which the next leader would commit just as the node returns.
         boolean isLeader = world.docker().snapshot().orElseThrow().selfIsLeader();
-        return NodeLoss.findRemovedManager(node, world)
-                .or(() -> isLeader ? NodeLoss.findSilence(node, world) : Optional.empty())
-                .filter(_ -> Writers.of(world).existOn(node));
+        Optional<Timestamp> until = NodeLoss.findRemovedManager(node, world);
+        if (until.isEmpty() && isLeader) {
+            until = NodeLoss.findSilence(node, world);
+        }
+        return until.isPresent() && Writers.of(world).existOn(node) ? until : Optional.empty();
     }
 
     /** Returns until when a node that is ready and already cordoned may still be marked {@code Down}. */

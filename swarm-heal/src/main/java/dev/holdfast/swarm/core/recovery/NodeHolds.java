@@ -40,7 +40,7 @@ public final class NodeHolds {
             return holds;
         }
         // An outdated task does no harm until the node is activated, so its drain waits for all other holds to end.
-        return OldTasksHold.findForOutdatedTask(node, world).filter(hold -> !hold.isExpired(world.now())).stream()
+        return MissedUpdateHold.find(node, world).filter(hold -> !hold.isExpired(world.now())).stream()
                 .toList();
     }
 
@@ -78,8 +78,7 @@ public final class NodeHolds {
         }
         List<Query<?>> queries = new ArrayList<>(List.of(new Query.ListServices(), new Query.ListGossipPeers()));
         nodes.stream()
-                .filter(node ->
-                        !OldTasksHold.findPausedGlobalWriters(node, world).isEmpty())
+                .filter(node -> !MissedUpdateHold.tasksAtRisk(node, world).isEmpty())
                 .forEach(node -> queries.add(new Query.ListUpToDateTasks(node.id())));
         return queries.stream()
                 .map(query -> new PollRequest(query, Timing.POLL_FAST))

@@ -41,10 +41,11 @@ final class RecoveryHold {
      */
     private static Optional<Hold> findUntilRestart(SwarmNode node, Recovery recovery, World world) {
         if (world.isOwnNode(node.id())) {
-            return Optional.of(Hold.drain(HoldReason.RECOVERING))
-                    .filter(_ -> node.isDrainedByHoldfast() && !recovery.phase().isAfter(Recovery.Phase.RESTART));
+            boolean awaitsRestart =
+                    node.isDrainedByHoldfast() && !recovery.phase().isAfter(Recovery.Phase.RESTART);
+            return awaitsRestart ? Optional.of(Hold.drain(HoldReason.RECOVERING)) : Optional.empty();
         }
-        return Optional.of(Hold.pause(HoldReason.RECOVERING))
-                .filter(_ -> node.isPausedByHoldfast() && Recovery.isInProgress(world));
+        boolean awaitsRecovery = node.isPausedByHoldfast() && Recovery.isInProgress(world);
+        return awaitsRecovery ? Optional.of(Hold.pause(HoldReason.RECOVERING)) : Optional.empty();
     }
 }

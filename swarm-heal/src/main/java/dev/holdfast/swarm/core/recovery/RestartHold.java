@@ -58,7 +58,8 @@ final class RestartHold {
                         .filter(hold -> !hold.isExpired(world.now()) && hold.isInEffectOn(node))
                         .isPresent()
                 && world.workload()
-                        .filter(workload -> !OldTasksHold.awaitsStoppingTasks(node, workload, world))
+                        .filter(workload ->
+                                StoppingTasks.deadline(node, workload, world).isEmpty())
                         .isPresent()
                 && NodeLookup.dockerResponds(node, world);
     }
