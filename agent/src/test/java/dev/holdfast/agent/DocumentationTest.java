@@ -29,7 +29,7 @@ class DocumentationTest {
     private static final Pattern COMMAND_LINE =
             Pattern.compile("(?m)^(?:sudo )?holdfast ([a-z-][^\n]*)$|`(?:sudo )?holdfast ([a-z][^`\n]*)`");
 
-    private static final Pattern DEV_COMMAND = Pattern.compile("(?m)^(?:sudo )?\\./dev (\\w+)");
+    private static final Pattern DEV_COMMAND = Pattern.compile("\\./dev (?!help)([a-z][a-z-]*)");
     private static final Pattern FILE_LINK = Pattern.compile("]\\((?!https:)([^)#]+)");
 
     /** Returns the text of the README and of every Markdown page. */
@@ -62,12 +62,11 @@ class DocumentationTest {
     }
 
     @Test
-    void readmeUsesOnlyExistingDevCommands() {
-        String dev = read(ROOT.resolve("dev"));
-
-        assertThat(DEV_COMMAND.matcher(read(ROOT.resolve("README.md"))).results())
+    void usesOnlyExistingDevCommands() throws IOException {
+        assertThat(pages().stream().flatMap(page -> DEV_COMMAND.matcher(page).results()))
                 .isNotEmpty()
-                .allSatisfy(command -> assertThat(dev).contains("\n  " + command.group(1) + ")"));
+                .allSatisfy(command -> assertThat(ROOT.resolve("scripts/" + command.group(1)))
+                        .isRegularFile());
     }
 
     /**

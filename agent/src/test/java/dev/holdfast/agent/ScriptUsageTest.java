@@ -7,7 +7,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -18,8 +21,9 @@ import org.junit.jupiter.params.provider.ValueSource;
  * trace and fails.
  */
 class ScriptUsageTest {
+    private static final Path REPOSITORY = Path.of("..");
     private static final List<String> SCRIPTS =
-            List.of("dev", "lab/soak.sh", "lab/release-check.sh", "deploy/tar/install.sh", "deploy/release/install.sh");
+            List.of("dev", "scripts", "deploy/tar/install.sh", "deploy/release/install.sh");
     private static final List<String> FIRST_STEPS =
             List.of("maven", ".mvn/find-jdk", "bin/id", "bin/apt-get", "bin/docker", "bin/git", "bin/mktemp");
 
@@ -29,7 +33,11 @@ class ScriptUsageTest {
     @BeforeEach
     void copyScripts() throws IOException {
         for (String script : SCRIPTS) {
-            write(script, Files.readString(Path.of("..", script)));
+            try (Stream<Path> files = Files.walk(REPOSITORY.resolve(script))) {
+                for (Path file : files.filter(Files::isRegularFile).toList()) {
+                    write(REPOSITORY.relativize(file).toString(), Files.readString(file));
+                }
+            }
         }
         for (String program : FIRST_STEPS) {
             write(program, "#!/bin/sh\necho \"$0\" >>" + root.resolve("started") + "\nexit 1\n");
@@ -62,6 +70,8 @@ class ScriptUsageTest {
     @ValueSource(
             strings = {
                 "./dev tset",
+                "./dev lib",
+                "./dev ../maven",
                 "./dev test vrrp-core",
                 "./dev build --quick",
                 "./dev clean lab",
@@ -109,6 +119,23 @@ class ScriptUsageTest {
     void startsWorkWithValidArguments(String command) throws Exception {
         run(command);
         assertThat(root.resolve("started")).exists();
+    }
+
+    @Test
+    void helpListsExactlyTheJobs() throws Exception {
+        run("./dev help");
+        String commands = Files.readString(root.resolve("output")).split("Demo Options:", -1)[0];
+        List<String> listed = Pattern.compile("(?m)^  (?!help)([a-z-]+)")
+                .matcher(commands)
+                .results()
+                .map(command -> command.group(1))
+                .toList();
+
+        try (Stream<Path> files = Files.list(REPOSITORY.resolve("scripts"))) {
+            assertThat(files.filter(file -> Files.isRegularFile(file) && Files.isExecutable(file)))
+                    .map(job -> job.getFileName().toString())
+                    .containsExactlyInAnyOrderElementsOf(listed);
+        }
     }
 
     private int run(String command) throws IOException, InterruptedException {
