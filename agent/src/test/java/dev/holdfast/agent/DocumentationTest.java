@@ -65,8 +65,8 @@ class DocumentationTest {
     void usesOnlyExistingDevCommands() throws IOException {
         assertThat(pages().stream().flatMap(page -> DEV_COMMAND.matcher(page).results()))
                 .isNotEmpty()
-                .allSatisfy(command -> assertThat(ROOT.resolve("scripts/" + command.group(1)))
-                        .isRegularFile());
+                .allSatisfy(command ->
+                        assertThat(ROOT.resolve("scripts/" + command.group(1))).isRegularFile());
     }
 
     /**
