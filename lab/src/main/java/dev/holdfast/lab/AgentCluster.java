@@ -1,5 +1,7 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Polling.waitFor;
+
 import java.util.ArrayList;
 import java.util.List;
 
@@ -35,7 +37,7 @@ public final class AgentCluster {
         } else {
             Host first = agents.getFirst().host();
             if (token.isEmpty()) {
-                agents.getFirst().process().awaitLine("Peers: listening", Await.LIMIT);
+                agents.getFirst().process().awaitLine("Peers: listening", Polling.LIMIT);
                 token = first.exec(AgentProcess.executable().toString(), "token", "-c", file(first));
             }
             setUp(
@@ -50,10 +52,8 @@ public final class AgentCluster {
         agents.add(agent);
         List<AgentProcess> running =
                 agents.stream().filter(each -> each.process().isAlive()).toList();
-        running.forEach(each -> Await.until(
-                each.host() + " to reach the other agents",
-                Await.LIMIT,
-                () -> each.status().at("/peers/connected").asInt() >= running.size() - 1));
+        running.forEach(each -> waitFor(each.host() + " to reach the other agents")
+                .until(() -> each.status().at("/peers/connected").asInt() >= running.size() - 1));
         return agent;
     }
 

@@ -1,5 +1,8 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Polling.waitFor;
+import static org.hamcrest.Matchers.equalTo;
+
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -145,7 +148,7 @@ public final class AgentProcess implements AutoCloseable {
 
     /** Waits until the agent's HTTP server responds. */
     public void awaitUp() {
-        Await.until("the agent of " + host + " to be up", Await.LIMIT, () -> {
+        waitFor("the agent of " + host + " to be up").until(() -> {
             if (!process.isAlive()) {
                 throw new LabException("the agent of " + host + " exited: " + process.log());
             }
@@ -182,7 +185,7 @@ public final class AgentProcess implements AutoCloseable {
     /** Sends SIGTERM, waits for the agent to exit, and returns its exit status. */
     public int terminate() {
         process.signal("TERM");
-        return process.awaitExit(Await.LIMIT);
+        return process.awaitExit(Polling.LIMIT);
     }
 
     /** Replaces the configuration, sends SIGHUP, and waits until the agent has accepted or rejected the new file. */
@@ -190,10 +193,8 @@ public final class AgentProcess implements AutoCloseable {
         int printed = process.lines().size();
         host.write(configFile.getFileName().toString(), generatedConfig + config);
         process.signal("HUP");
-        Await.until(
-                "the agent of " + host + " to reload",
-                Await.LIMIT,
-                () -> process.linesFrom(printed).stream()
+        waitFor("the agent of " + host + " to reload")
+                .until(() -> process.linesFrom(printed).stream()
                         .map(LabProcess.Line::text)
                         .anyMatch(line -> line.contains("Configuration reloaded")
                                 || line.contains("keeping the previous configuration")));
@@ -211,7 +212,7 @@ public final class AgentProcess implements AutoCloseable {
 
     /** Like {@link #command(String...)}, but returns a failure instead of throwing it. */
     Command.Output tryCommand(String... arguments) {
-        return tryCommand(Await.LIMIT, arguments);
+        return tryCommand(Polling.LIMIT, arguments);
     }
 
     /** Like {@link #tryCommand(String...)}, with a custom timeout. */
@@ -328,10 +329,7 @@ public final class AgentProcess implements AutoCloseable {
 
     /** Waits until the instance is in the given state. */
     public void awaitVrrpState(String instance, String state, Duration limit) {
-        Await.until(
-                instance + " of " + host + " to be " + state,
-                limit,
-                () -> vrrpState(instance).equals(state));
+        waitFor(instance + " of " + host + " to be " + state, limit).until(() -> vrrpState(instance), equalTo(state));
     }
 
     /** Returns whether the agent reports the given Swarm state, such as {@code NO_LEADER}. */
@@ -341,15 +339,13 @@ public final class AgentProcess implements AutoCloseable {
 
     /** Waits until the agent reports the given Swarm state. */
     public void awaitSwarmState(String state, Duration limit) {
-        Await.until("the agent of " + host + " to see " + state, limit, () -> swarmStateIs(state));
+        waitFor("the agent of " + host + " to see " + state, limit).until(() -> swarmStateIs(state));
     }
 
     /** Waits until the agent has blocked an action for the given reason, such as {@code witness-unreachable}. */
     public void awaitRefusal(String reason, Duration limit) {
-        Await.until(
-                "the agent of " + host + " to block an action: " + reason,
-                limit,
-                () -> metric("holdfast_swarm_actions_blocked_total", "reason", reason) > 0);
+        waitFor("the agent of " + host + " to block an action: " + reason, limit)
+                .until(() -> metric("holdfast_swarm_actions_blocked_total", "reason", reason) > 0);
     }
 
     /** Returns how many forced recoveries the agent reports having attempted, whatever their result. */

@@ -1,5 +1,7 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Polling.waitFor;
+
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -8,6 +10,7 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
+import org.awaitility.core.ConditionTimeoutException;
 
 /**
  * Removes the cgroups that killed engines leave behind. Supports cgroup v1, which has one hierarchy per controller, and
@@ -58,8 +61,8 @@ final class Cgroups {
     /** Retries for a moment, because a killed process stays in its cgroup until the kernel has cleaned it up. */
     private static void removeTree(Path group) {
         try {
-            Await.until("cgroup " + group + " to be empty", REMOVAL_LIMIT, () -> tryRemove(group));
-        } catch (LabException e) {
+            waitFor("cgroup " + group + " to be empty", REMOVAL_LIMIT).until(() -> tryRemove(group));
+        } catch (LabException | ConditionTimeoutException e) {
             // A leftover cgroup is harmless, so carry on with the rest of the cleanup.
             System.err.println("lab: " + e.getMessage());
         }

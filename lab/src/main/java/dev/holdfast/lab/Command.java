@@ -54,7 +54,7 @@ final class Command {
     }
 
     static Output run(String... command) {
-        return run(Await.LIMIT, List.of(command));
+        return run(Polling.LIMIT, List.of(command));
     }
 
     static Output run(Duration limit, List<String> command) {

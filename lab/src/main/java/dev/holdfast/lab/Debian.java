@@ -1,5 +1,7 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Polling.waitFor;
+
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -99,7 +101,7 @@ final class Debian implements AutoCloseable {
                 "sh",
                 script);
         Debian debian = new Debian(host, process);
-        Await.until("the Debian system of " + host + " to be up", BOOT_LIMIT, () -> {
+        waitFor("the Debian system of " + host + " to be up", BOOT_LIMIT).until(() -> {
             if (!process.isAlive()) {
                 throw new LabException("the Debian system of " + host + " exited: " + process.log());
             }

@@ -1,5 +1,8 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Polling.waitFor;
+import static org.hamcrest.Matchers.notNullValue;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -145,7 +148,7 @@ public final class Dockerd extends Engine implements AutoCloseable {
 
     /** Waits until the engine responds.  On a real host, this is when systemd starts keepalived. */
     public void awaitAnswer() {
-        Await.until("the Docker engine of " + host, Await.LIMIT, () -> {
+        waitFor("the Docker engine of " + host).until(() -> {
             if (!process().isAlive()) {
                 throw new LabException("the Docker engine of " + host + " exited: "
                         + process().lines().reversed().stream()
@@ -206,7 +209,7 @@ public final class Dockerd extends Engine implements AutoCloseable {
         // As with systemd, stopping cancels a restart that is in progress.
         host.write("engine/stop", "");
         signalEngine("TERM");
-        process().awaitExit(Await.LIMIT);
+        process().awaitExit(Polling.LIMIT);
     }
 
     /** Sends the signal to the daemon only, which is then restarted as it would be by systemd. Does not wait. */
@@ -221,7 +224,7 @@ public final class Dockerd extends Engine implements AutoCloseable {
         // Skip PID 1 of the namespace, because unshare would stop itself if that process were stopped.
         initProcess().flatMap(ProcessHandle::descendants).forEach(each -> command.add(Long.toString(each.pid())));
         // Ignore the exit status, because kill fails if one of the processes has just exited.
-        Command.run(Await.LIMIT, command);
+        Command.run(Polling.LIMIT, command);
     }
 
     /** Returns the path at which an engine sees a file of this machine. */
@@ -251,15 +254,16 @@ public final class Dockerd extends Engine implements AutoCloseable {
 
     /** Returns the PID of {@code dockerd} itself, as seen from this machine. */
     public long pid() {
-        return Await.value(
-                "the daemon of " + host,
-                Await.LIMIT,
-                () -> initProcess()
-                        .flatMap(ProcessHandle::children)
-                        .filter(child -> child.info().commandLine().orElse("").contains("--data-root"))
-                        .map(ProcessHandle::pid)
-                        .findFirst()
-                        .orElse(null));
+        return waitFor("the daemon of " + host)
+                .until(
+                        () -> initProcess()
+                                .flatMap(ProcessHandle::children)
+                                .filter(child ->
+                                        child.info().commandLine().orElse("").contains("--data-root"))
+                                .map(ProcessHandle::pid)
+                                .findFirst()
+                                .orElse(null),
+                        notNullValue());
     }
 
     private Stream<ProcessHandle> initProcess() {
@@ -317,7 +321,7 @@ public final class Dockerd extends Engine implements AutoCloseable {
     /** Waits until the current run has received a request to force a new cluster. */
     public void awaitForceCall(Duration limit) {
         AtomicInteger read = new AtomicInteger();
-        Await.until("a forced recovery on " + host, limit, () -> {
+        waitFor("a forced recovery on " + host, limit).until(() -> {
             List<LabProcess.Line> newLines = process().linesFrom(read.get());
             read.addAndGet(newLines.size());
             return newLines.stream().anyMatch(line -> FORCE.matcher(line.text()).find());

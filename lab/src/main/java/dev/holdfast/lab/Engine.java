@@ -49,7 +49,7 @@ public abstract sealed class Engine permits Dockerd, VirtualMachine {
 
     /** Runs the Docker CLI against this engine, and returns its output. Throws if the command fails. */
     public String docker(String... arguments) {
-        return Command.run(Await.LIMIT, dockerCommand(arguments))
+        return Command.run(Polling.LIMIT, dockerCommand(arguments))
                 .orThrow()
                 .out()
                 .strip();
@@ -57,7 +57,7 @@ public abstract sealed class Engine permits Dockerd, VirtualMachine {
 
     /** Runs the Docker CLI against this engine, and returns whether it succeeded. */
     public boolean dockerSucceeds(String... arguments) {
-        return Command.run(Await.LIMIT, dockerCommand(arguments)).ok();
+        return Command.run(Polling.LIMIT, dockerCommand(arguments)).ok();
     }
 
     private List<String> dockerCommand(String... arguments) {

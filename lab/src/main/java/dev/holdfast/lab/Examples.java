@@ -1,5 +1,8 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Polling.waitFor;
+import static org.hamcrest.Matchers.notNullValue;
+
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -38,15 +41,16 @@ public final class Examples {
 
     /** Waits until the engine has a healthy container, and returns its ID. */
     public static String awaitHealthy(Dockerd engine) {
-        return Await.value(
-                "a healthy container on " + engine.host(),
-                Await.LIMIT,
-                () -> engine.get("/containers/json")
-                        .valueStream()
-                        .filter(container -> container.path("Status").asText().contains("(healthy)"))
-                        .map(container -> container.path("Id").asText())
-                        .findFirst()
-                        .orElse(null));
+        return waitFor("a healthy container on " + engine.host())
+                .until(
+                        () -> engine.get("/containers/json")
+                                .valueStream()
+                                .filter(container ->
+                                        container.path("Status").asText().contains("(healthy)"))
+                                .map(container -> container.path("Id").asText())
+                                .findFirst()
+                                .orElse(null),
+                        notNullValue());
     }
 
     /** Kills a program without Docker's involvement. {@code docker kill} would emit an event that warns the agent. */
@@ -88,7 +92,7 @@ public final class Examples {
     /** Runs a script on the engine's host, with {@code DOCKER_HOST} and the examples' {@code ADDRESS} variable set. */
     static void shell(Dockerd engine, String script) {
         engine.host()
-                .exec(Await.LIMIT, "env", "DOCKER_HOST=" + engine.url(), "ADDRESS=" + ADDRESS, "sh", "-ec", script);
+                .exec(Polling.LIMIT, "env", "DOCKER_HOST=" + engine.url(), "ADDRESS=" + ADDRESS, "sh", "-ec", script);
     }
 
     /** Resolves a path in the repository. Tests run in the module's directory, and benchmarks in the root. */

@@ -1,5 +1,8 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Polling.waitFor;
+import static org.hamcrest.Matchers.equalTo;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.BufferedInputStream;
@@ -112,12 +115,10 @@ public final class Frr implements AutoCloseable {
 
         LabProcess zebra = launch(host, run, directory, "zebra");
         // Start vrrpd only once zebra is listening, because it would otherwise wait ten seconds to reconnect.
-        Await.until("zebra of " + host, Await.LIMIT, () -> Files.exists(directory.resolve("zserv.api")));
+        waitFor("zebra of " + host).until(() -> Files.exists(directory.resolve("zserv.api")));
         Frr frr = new Frr(host, router, directory, zebra, launch(host, run, directory, "vrrpd"));
-        Await.until(
-                "FRR of " + host + " to be Backup or Master",
-                Await.LIMIT,
-                () -> List.of("Backup", "Master").contains(frr.state()));
+        waitFor("FRR of " + host + " to be Backup or Master")
+                .until(() -> List.of("Backup", "Master").contains(frr.state()));
         return frr;
     }
 
@@ -197,7 +198,7 @@ public final class Frr implements AutoCloseable {
 
     /** Waits until FRR reports the given state. */
     public void awaitState(String state, Duration limit) {
-        Await.until("FRR of " + host + " to be " + state, limit, () -> state().equals(state));
+        waitFor("FRR of " + host + " to be " + state, limit).until(() -> state(), equalTo(state));
     }
 
     /** Returns how many advertisements FRR has accepted. It neither counts nor logs those that it rejects. */
@@ -225,15 +226,13 @@ public final class Frr implements AutoCloseable {
         } catch (IOException e) {
             throw new LabException("FRR of " + host + " does not respond", e);
         }
-        Await.until(
-                "the addresses of FRR of " + host + " to be released",
-                Await.LIMIT,
-                () -> router.addresses().stream()
+        waitFor("the addresses of FRR of " + host + " to be released")
+                .until(() -> router.addresses().stream()
                         .noneMatch(address -> host.holds(address.substring(0, address.indexOf('/')))));
         vrrpd.signal("TERM");
-        vrrpd.awaitExit(Await.LIMIT);
+        vrrpd.awaitExit(Polling.LIMIT);
         zebra.signal("TERM");
-        zebra.awaitExit(Await.LIMIT);
+        zebra.awaitExit(Polling.LIMIT);
     }
 
     /** Kills FRR. The interface keeps its state, so a Master's VIPs remain reachable. */

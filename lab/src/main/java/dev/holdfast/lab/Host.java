@@ -143,10 +143,10 @@ public final class Host {
      * Runs a command on the host to completion.
      *
      * @return its standard output
-     * @throws LabException if it fails or takes longer than {@link Await#LIMIT}
+     * @throws LabException if it fails or takes longer than {@link Polling#LIMIT}
      */
     public String exec(String... command) {
-        return exec(Await.LIMIT, command);
+        return exec(Polling.LIMIT, command);
     }
 
     /** Like {@link #exec(String...)}, with a custom timeout. */
@@ -156,7 +156,7 @@ public final class Host {
 
     /** Runs a command on the host, and returns its result even if it fails. */
     Command.Output run(String... command) {
-        return run(Await.LIMIT, command);
+        return run(Polling.LIMIT, command);
     }
 
     /** Like {@link #run(String...)}, with a custom timeout. */
@@ -166,7 +166,7 @@ public final class Host {
 
     /** Runs a command on the host, and returns whether it succeeded. */
     public boolean succeeds(String... command) {
-        return Command.run(Await.LIMIT, inside(List.of(command)), directory).ok();
+        return Command.run(Polling.LIMIT, inside(List.of(command)), directory).ok();
     }
 
     /**
@@ -277,7 +277,7 @@ public final class Host {
     private JsonNode json(String... ipArguments) {
         List<String> command = new ArrayList<>(List.of("ip", "-j", "-n", namespace));
         command.addAll(List.of(ipArguments));
-        String out = Command.run(Await.LIMIT, command).orThrow().out();
+        String out = Command.run(Polling.LIMIT, command).orThrow().out();
         try {
             return JSON.readTree(out.isBlank() ? "[]" : out);
         } catch (JsonProcessingException e) {

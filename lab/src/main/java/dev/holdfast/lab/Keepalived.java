@@ -25,7 +25,7 @@ public final class Keepalived implements AutoCloseable {
      */
     public static Keepalived start(Host host, String config) {
         Keepalived keepalived = launch(host, config, "--log-detail");
-        keepalived.process.awaitLine("Entering BACKUP STATE", Await.LIMIT);
+        keepalived.process.awaitLine("Entering BACKUP STATE", Polling.LIMIT);
         return keepalived;
     }
 
@@ -121,7 +121,7 @@ public final class Keepalived implements AutoCloseable {
     /** Stops keepalived gracefully, so that it resigns and removes its VIPs. */
     public void stop() {
         process.signal("TERM");
-        process.awaitExit(Await.LIMIT);
+        process.awaitExit(Polling.LIMIT);
     }
 
     @Override

@@ -1,5 +1,8 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Polling.waitFor;
+import static org.hamcrest.Matchers.equalTo;
+
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.FileAlreadyExistsException;
@@ -228,10 +231,10 @@ public final class Lab implements AutoCloseable {
     /**
      * Waits until the given host is the only one that has the address.
      *
-     * @throws LabException on timeout
+     * @throws org.awaitility.core.ConditionTimeoutException on timeout
      */
     public void awaitSoleOwner(Host host, String ip, Duration limit) {
-        Await.untilEqual("the owners of " + ip, limit, () -> ownersOf(ip), List.of(host));
+        waitFor("the owners of " + ip, limit).until(() -> ownersOf(ip), equalTo(List.of(host)));
     }
 
     /** Starts capturing the VRRP advertisements and ARP packets that pass through the switch. */
@@ -339,7 +342,7 @@ public final class Lab implements AutoCloseable {
     public void copyLogs(Path target) {
         // Ignore the exit status, because a pattern may match nothing, and the agents may be replacing their files.
         Command.run(
-                Await.LIMIT,
+                Polling.LIMIT,
                 List.of(
                         "sh",
                         "-c",
@@ -450,7 +453,7 @@ public final class Lab implements AutoCloseable {
             Command.run("ip", "netns", "del", namespace);
         }
         Cgroups.remove(DIRECTORY_PREFIX + id);
-        Command.run(Await.LIMIT, List.of("rm", "-rf", "--one-file-system", directory.toString()));
+        Command.run(Polling.LIMIT, List.of("rm", "-rf", "--one-file-system", directory.toString()));
     }
 
     private static List<String> namespacesOf(String id) {
@@ -474,7 +477,7 @@ public final class Lab implements AutoCloseable {
             }
             List<String> kill = new ArrayList<>(List.of("kill", "-s", "KILL", "--"));
             pids.lines().map(String::strip).forEach(kill::add);
-            Command.run(Await.LIMIT, kill);
+            Command.run(Polling.LIMIT, kill);
         }
     }
 

@@ -1,6 +1,6 @@
 package dev.holdfast.lab;
 
-/** Thrown when a lab operation fails or times out. The message describes the operation and its result. */
+/** Thrown when a lab operation fails. The message describes the operation and its result. */
 public final class LabException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

@@ -1,5 +1,8 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Polling.waitFor;
+import static org.hamcrest.Matchers.notNullValue;
+
 import java.io.BufferedReader;
 import java.io.BufferedWriter;
 import java.io.IOException;
@@ -121,13 +124,11 @@ public final class LabProcess implements AutoCloseable {
     /**
      * Waits for a line that contains the text. Lines that were printed before this call also count.
      *
-     * @throws LabException on timeout
+     * @throws org.awaitility.core.ConditionTimeoutException on timeout
      */
     public Line awaitLine(String part, Duration limit) {
-        return Await.value(
-                name + " to print \"" + part + "\"",
-                limit,
-                () -> firstLine(text -> text.contains(part)).orElse(null));
+        return waitFor(name + " to print \"" + part + "\"", limit)
+                .until(() -> firstLine(text -> text.contains(part)).orElse(null), notNullValue());
     }
 
     /** Sends a signal, such as {@code TERM}, to this process only. */
@@ -173,6 +174,6 @@ public final class LabProcess implements AutoCloseable {
         if (isAlive()) {
             kill();
         }
-        awaitExit(Await.LIMIT);
+        awaitExit(Polling.LIMIT);
     }
 }

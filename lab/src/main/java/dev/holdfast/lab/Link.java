@@ -1,5 +1,7 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Polling.waitFor;
+
 import java.time.Instant;
 
 /**
@@ -58,7 +60,7 @@ public final class Link {
         Instant before = Instant.now();
         Command.run("ip", "-n", switchNamespace, "link", "set", port, "up").orThrow();
         // The kernel may take up to a second to notify the bridge that the carrier is back.
-        Await.until("port " + port + " to forward", Await.LIMIT, this::isForwarding);
+        waitFor("port " + port + " to forward").until(this::isForwarding);
         return before;
     }
 

@@ -1,5 +1,8 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Polling.waitFor;
+import static org.hamcrest.Matchers.notNullValue;
+
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -51,13 +54,14 @@ public final class NginxSite {
 
     /** {@return the engine whose nginx is currently serving the client} */
     public Dockerd owner() {
-        return Await.value(
-                "a page",
-                LIMIT,
-                () -> engines().stream()
-                        .filter(engine -> client.page().startsWith(engine.host().name() + " "))
-                        .findFirst()
-                        .orElse(null));
+        return waitFor("a page", LIMIT)
+                .until(
+                        () -> engines().stream()
+                                .filter(engine ->
+                                        client.page().startsWith(engine.host().name() + " "))
+                                .findFirst()
+                                .orElse(null),
+                        notNullValue());
     }
 
     /** Crashes the nginx that is serving the client. */
@@ -70,7 +74,7 @@ public final class NginxSite {
         List<String> old = awaitHealthyContainers();
         return client.during(() -> {
             manager.docker("service", "update", "--detach", "--no-resolve-image", "--force", Examples.NGINX);
-            Await.until("new tasks", LIMIT, () -> Collections.disjoint(old, awaitHealthyContainers()));
+            waitFor("new tasks", LIMIT).until(() -> Collections.disjoint(old, awaitHealthyContainers()));
         });
     }
 
@@ -80,10 +84,8 @@ public final class NginxSite {
         return client.during(() -> {
             Dockerd drained = owner();
             Swarm.setAvailability(manager, drained.host().name(), "drain");
-            Await.until(
-                    "the task to end",
-                    LIMIT,
-                    () -> drained.get("/containers/json").isEmpty());
+            waitFor("the task to end", LIMIT)
+                    .until(() -> drained.get("/containers/json").isEmpty());
             Swarm.setAvailability(manager, drained.host().name(), "active");
             awaitHealthyContainers();
         });
@@ -118,10 +120,8 @@ public final class NginxSite {
                 ? cluster.managers()
                 : cluster.managers().reversed();
         managers.getLast().host().link().cut();
-        Await.until(
-                "the quorum to be lost",
-                LIMIT,
-                () -> managers.getFirst()
+        waitFor("the quorum to be lost", LIMIT)
+                .until(() -> managers.getFirst()
                         .get("/info")
                         .at("/Swarm/Error")
                         .asText()

@@ -1,5 +1,7 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Polling.waitFor;
+
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -66,7 +68,7 @@ public final class ShortRequests implements AutoCloseable {
     /** Waits for two timeouts' worth of successes, so that earlier requests have either completed or failed. */
     private void awaitResponses() {
         long enough = served.get() + 2 * LIMIT.dividedBy(PERIOD);
-        Await.until("the client to be served", Duration.ofMinutes(1), () -> served.get() >= enough);
+        waitFor("the client to be served", Duration.ofMinutes(1)).until(() -> served.get() >= enough);
     }
 
     /** {@return the body of the most recent response} */

@@ -37,7 +37,7 @@ public final class Sniffer implements AutoCloseable {
 
     Sniffer(LabProcess tcpdump) {
         this.tcpdump = tcpdump;
-        tcpdump.awaitLine("listening on", Await.LIMIT);
+        tcpdump.awaitLine("listening on", Polling.LIMIT);
     }
 
     /**

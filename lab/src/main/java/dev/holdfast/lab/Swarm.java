@@ -1,5 +1,9 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Polling.waitFor;
+import static org.hamcrest.Matchers.equalTo;
+import static org.hamcrest.Matchers.notNullValue;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -29,10 +33,9 @@ public final class Swarm {
         for (Engine other : managers.subList(1, managers.size())) {
             join(first, other, "manager");
         }
-        Await.until(
-                "all managers to be reachable",
-                Await.LIMIT,
-                () -> nodes(first).stream().filter(Node::reachableManager).count() == managers.size());
+        waitFor("all managers to be reachable")
+                .until(() ->
+                        nodes(first).stream().filter(Node::reachableManager).count() == managers.size());
     }
 
     /** Forms a Swarm whose leader is the first manager, and waits until all nodes are ready. */
@@ -40,10 +43,8 @@ public final class Swarm {
         ofManagers(managers);
         Engine first = managers.getFirst();
         workers.forEach(worker -> join(first, worker, "worker"));
-        Await.until(
-                "all nodes to be ready",
-                Await.LIMIT,
-                () -> nodes(first).stream()
+        waitFor("all nodes to be ready")
+                .until(() -> nodes(first).stream()
                                 .filter(node -> node.state().equals("ready"))
                                 .count()
                         == managers.size() + workers.size());
@@ -157,10 +158,8 @@ public final class Swarm {
      * a returning manager can cause.
      */
     public static void setAvailability(Engine manager, String node, String availability) {
-        Await.until(
-                node + " to be set to " + availability,
-                Await.LIMIT,
-                () -> manager.dockerSucceeds("node", "update", "--availability=" + availability, node));
+        waitFor(node + " to be set to " + availability)
+                .until(() -> manager.dockerSucceeds("node", "update", "--availability=" + availability, node));
     }
 
     /** Creates a service that only sleeps, without waiting for its tasks. */
@@ -194,13 +193,12 @@ public final class Swarm {
     /** Replaces every task of a service in a rolling update, and waits until the update has completed. */
     public static void update(Engine manager, String service, Duration limit) {
         manager.docker("service", "update", "--detach", "--no-resolve-image", "--force", service);
-        Await.untilEqual(
-                "the update of " + service,
-                limit,
-                () -> manager.get("/services/" + service)
-                        .at("/UpdateStatus/State")
-                        .asText(),
-                "completed");
+        waitFor("the update of " + service, limit)
+                .until(
+                        () -> manager.get("/services/" + service)
+                                .at("/UpdateStatus/State")
+                                .asText(),
+                        equalTo("completed"));
     }
 
     public static void createSecret(Engine manager, String name, String value) {
@@ -232,21 +230,25 @@ public final class Swarm {
     /** Runs a Docker command, and retries it if it fails due to a leader election, which CPU load can trigger. */
     private static String retryDuringElections(Engine manager, String... arguments) {
         AtomicBoolean repeated = new AtomicBoolean();
-        return Await.value("a leader to answer " + manager.host(), Await.LIMIT, () -> {
-            try {
-                return manager.docker(arguments);
-            } catch (LabException e) {
-                String error = String.valueOf(e.getMessage());
-                if (repeated.getAndSet(true) && EXISTS.matcher(error).find()) {
-                    // The interrupted attempt took effect after all.
-                    return "";
-                }
-                // Returning null makes Await try again.
-                if (ELECTION.matcher(error).find()) {
-                    return null;
-                }
-                throw e;
-            }
-        });
+        return waitFor("a leader to answer " + manager.host())
+                .until(
+                        () -> {
+                            try {
+                                return manager.docker(arguments);
+                            } catch (LabException e) {
+                                String error = String.valueOf(e.getMessage());
+                                if (repeated.getAndSet(true)
+                                        && EXISTS.matcher(error).find()) {
+                                    // The interrupted attempt took effect after all.
+                                    return "";
+                                }
+                                // Returning null makes Awaitility try again.
+                                if (ELECTION.matcher(error).find()) {
+                                    return null;
+                                }
+                                throw e;
+                            }
+                        },
+                        notNullValue());
     }
 }

@@ -1,11 +1,15 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Polling.waitFor;
+import static org.hamcrest.Matchers.notNullValue;
+
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.awaitility.core.ConditionTimeoutException;
 
 /** A Swarm of lab hosts, each with a real Docker engine, and a gateway. The first manager initializes the Swarm. */
 public final class SwarmCluster {
@@ -116,13 +120,16 @@ public final class SwarmCluster {
     /**
      * Waits until one of these engines is the leader, and returns it.
      *
-     * @throws LabException on timeout
+     * @throws org.awaitility.core.ConditionTimeoutException on timeout
      */
     public static Dockerd awaitLeader(List<Dockerd> candidates, Duration limit) {
-        return Await.value(
-                "one of " + hosts(candidates) + " to be the leader",
-                limit,
-                () -> candidates.stream().filter(Swarm::leads).findFirst().orElse(null));
+        return waitFor("one of " + hosts(candidates) + " to be the leader", limit)
+                .until(
+                        () -> candidates.stream()
+                                .filter(Swarm::leads)
+                                .findFirst()
+                                .orElse(null),
+                        notNullValue());
     }
 
     /** Returns the hosts of the engines, in the same order. */
@@ -150,13 +157,13 @@ public final class SwarmCluster {
      */
     public Dockerd awaitAllManagers(Duration limit) {
         try {
-            return Await.value(
-                    "all managers to follow one leader",
-                    limit,
-                    () -> soleLeader()
-                            .filter(leader -> reachableManagers(leader) == managers.size())
-                            .orElse(null));
-        } catch (LabException e) {
+            return waitFor("all managers to follow one leader", limit)
+                    .until(
+                            () -> soleLeader()
+                                    .filter(leader -> reachableManagers(leader) == managers.size())
+                                    .orElse(null),
+                            notNullValue());
+        } catch (LabException | ConditionTimeoutException e) {
             throw new LabException(e.getMessage() + "; " + describe(), e);
         }
     }

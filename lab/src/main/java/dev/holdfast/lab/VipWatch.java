@@ -1,5 +1,8 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Polling.waitFor;
+import static org.hamcrest.Matchers.notNullValue;
+
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDateTime;
@@ -54,10 +57,8 @@ public final class VipWatch implements AutoCloseable {
             throw new LabException("no monitor on " + host);
         }
         // /proc/net/netlink lists the host's netlink sockets. The port ID of a process's first socket is its PID.
-        Await.until(
-                "the address monitor of " + host,
-                Await.LIMIT,
-                () -> host.exec("cat", "/proc/net/netlink")
+        waitFor("the address monitor of " + host)
+                .until(() -> host.exec("cat", "/proc/net/netlink")
                         .lines()
                         .anyMatch(line -> line.strip().split("\\s+", -1)[2].equals(Long.toString(monitor.pid()))));
     }
@@ -132,10 +133,8 @@ public final class VipWatch implements AutoCloseable {
      * @return the time at which it acquired the VIP
      */
     public Instant awaitTakenBy(Host host, Instant atOrAfter, Duration limit) {
-        return Await.value(
-                host + " to acquire " + ip,
-                limit,
-                () -> takenBy(host, atOrAfter).orElse(null));
+        return waitFor(host + " to acquire " + ip, limit)
+                .until(() -> takenBy(host, atOrAfter).orElse(null), notNullValue());
     }
 
     /** Returns the longest period since the given time during which two hosts owned the VIP simultaneously. */

@@ -1,5 +1,6 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Polling.waitFor;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
@@ -110,7 +111,7 @@ public final class VirtualMachine extends Engine {
         LabProcess relay = host.start(
                 "relay" + number,
                 "socat",
-                "-t" + Await.LIMIT.toSeconds(),
+                "-t" + Polling.LIMIT.toSeconds(),
                 "UNIX-LISTEN:" + socket + ",fork,unlink-early",
                 "TCP:" + CONTROL_ADDRESS + ":" + DOCKER_PORT + ",connect-timeout=2");
         boots.add(new Boot(guest, relay));
@@ -118,7 +119,7 @@ public final class VirtualMachine extends Engine {
 
     /** Waits until Docker answers. */
     public void awaitBoot() {
-        Await.until("the boot of " + host, BOOT_LIMIT, () -> {
+        waitFor("the boot of " + host, BOOT_LIMIT).until(() -> {
             LabProcess guest = boots.getLast().kernel();
             if (!guest.isAlive()) {
                 throw new LabException("the kernel of " + host + " has exited:\n" + guest.log());
@@ -139,10 +140,8 @@ public final class VirtualMachine extends Engine {
         boots.getLast().dockerRelay().close();
         // The guest's helper processes lock its disk, and may outlive its kernel for a moment.
         String session = Long.toString(boots.getLast().kernel().pid());
-        Await.until(
-                "the processes of " + host + " to exit",
-                Await.LIMIT,
-                () -> Command.run("ps", "-o", "stat=", "--sid", session)
+        waitFor("the processes of " + host + " to exit")
+                .until(() -> Command.run("ps", "-o", "stat=", "--sid", session)
                         .out()
                         .lines()
                         .allMatch(state -> state.startsWith("Z")));

@@ -1,5 +1,7 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Polling.waitFor;
+
 import java.util.ArrayList;
 import java.util.List;
 
@@ -55,7 +57,6 @@ public final class WebSwarm {
 
     private void awaitPort(Dockerd engine, int port) {
         String url = "http://" + engine.host().address() + ":" + port + "/";
-        Await.until(
-                url + " to answer", Await.LIMIT, () -> client.succeeds("curl", "-s", "-m", "1", "--noproxy", "*", url));
+        waitFor(url + " to answer").until(() -> client.succeeds("curl", "-s", "-m", "1", "--noproxy", "*", url));
     }
 }

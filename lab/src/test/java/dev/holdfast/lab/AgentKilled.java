@@ -1,5 +1,6 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.lab.EngineProxy.Call;
@@ -36,7 +37,7 @@ enum AgentKilled implements SwarmTrial.Scenario {
     DURING_THE_CALL("agent killed during the call") {
         @Override
         void awaitStep(SwarmTrial trial, Dockerd survivor) {
-            Await.until("Docker to receive the force call", SwarmTrial.RAFT, () -> survivor.forceCalls() == 1);
+            waitFor("Docker to receive the force call", SwarmTrial.RAFT).until(() -> survivor.forceCalls() == 1);
         }
     },
     /** Docker has completed the force call, but the agent has not received the response. */

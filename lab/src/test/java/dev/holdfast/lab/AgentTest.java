@@ -1,7 +1,10 @@
 package dev.holdfast.lab;
 
-import static dev.holdfast.lab.Await.LIMIT;
+import static dev.holdfast.lab.Polling.LIMIT;
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.hamcrest.Matchers.equalTo;
+import static org.hamcrest.Matchers.notNullValue;
 
 import dev.holdfast.lab.Router.Mode;
 import java.io.IOException;
@@ -44,21 +47,21 @@ class AgentTest {
         agentB.awaitVrrpState(Router.INSTANCE, "BACKUP", LIMIT);
         Probe probe = new Probe(client, Router.VIP, List.of(a, b));
         lab.closeWithLab(probe);
-        Await.until("answers from a", LIMIT, () -> probe.currentResponder().equals(Optional.of("a")));
+        waitFor("answers from a").until(() -> probe.currentResponder(), equalTo(Optional.of("a")));
 
         Instant before = Instant.now();
         assertThat(agentA.terminate()).isZero();
         Instant taken = watch.awaitTakenBy(b, before, LIMIT);
         assertThat(a.holds(Router.VIP)).isFalse();
         assertThat(agentA.process().isAlive()).isFalse();
-        Instant resigned = Await.value(
-                        "the advertisement with priority 0",
-                        LIMIT,
+        Instant resigned = waitFor("the advertisement with priority 0")
+                .until(
                         () -> sniffer.advertisements().stream()
                                 .filter(advertisement ->
                                         advertisement.source().equals(a.address()) && advertisement.priority() == 0)
                                 .findFirst()
-                                .orElse(null))
+                                .orElse(null),
+                        notNullValue())
                 .at();
         // An advertisement with priority 0 makes the BACKUP wait for Skew_Time instead of Master_Down_Interval.
         assertThat(Duration.between(resigned, taken))
@@ -68,11 +71,11 @@ class AgentTest {
         assertThat(watch.longestOverlapSince(before))
                 .as("a waits at most half a second for b's announcement")
                 .isLessThan(Duration.ofMillis(500).plus(NOISE));
-        Await.until("answers from b", LIMIT, () -> probe.currentResponder().equals(Optional.of("b")));
+        waitFor("answers from b").until(() -> probe.currentResponder(), equalTo(Optional.of("b")));
         assertThat(probe.longestGapSince(before).length())
                 .as("less than if a had released the VIP before b took it")
                 .isLessThan(Duration.ofMillis(Mode.V2_MULTICAST.skewMillis(100)));
-        Await.until("b's state file", LIMIT, () -> agentB.stateFile().contains("INSTANCE VI_1 MASTER 100"));
+        waitFor("b's state file").until(() -> agentB.stateFile().contains("INSTANCE VI_1 MASTER 100"));
         agentB.process().awaitLine("(VI_1) Entering MASTER STATE", LIMIT);
     }
 
@@ -88,14 +91,12 @@ class AgentTest {
         assertThat(agent.command("status")).contains(Router.VIP, "MASTER");
         assertThat(agent.command("status", "localhost")).containsPattern("(?m)^VI_1 +MASTER ");
         assertThat(agent.command("status", "--json")).contains("VI_1", "MASTER");
-        Await.until("the state file", LIMIT, () -> agent.stateFile().contains("INSTANCE VI_1 MASTER 200"));
+        waitFor("the state file").until(() -> agent.stateFile().contains("INSTANCE VI_1 MASTER 200"));
         assertThat(agent.metric("holdfast_vrrp_transitions_total", "vrrp_instance", "VI_1", "to", "MASTER"))
                 .isOne();
         double sent = agent.metric("holdfast_vrrp_advertisements_sent_total");
-        Await.until(
-                "advertisements to be counted",
-                LIMIT,
-                () -> agent.metric("holdfast_vrrp_advertisements_sent_total") > sent);
+        waitFor("advertisements to be counted")
+                .until(() -> agent.metric("holdfast_vrrp_advertisements_sent_total") > sent);
     }
 
     @Test
@@ -159,10 +160,8 @@ class AgentTest {
         lab.awaitSoleOwner(a, Router.VIP, LIMIT);
         a.exec("ip", "link", "delete", "uplink");
         agent.awaitVrrpState(Router.INSTANCE, "FAULT", LIMIT);
-        Await.until(
-                "the status to report the missing interface",
-                LIMIT,
-                () -> agent.status().toString().contains("no such interface"));
+        waitFor("the status to report the missing interface")
+                .until(() -> agent.status().toString().contains("no such interface"));
     }
 
     @Test
@@ -178,10 +177,8 @@ class AgentTest {
         delete(healthy);
         lab.awaitSoleOwner(b, Router.VIP, LIMIT);
         agentA.awaitVrrpState(Router.INSTANCE, "BACKUP", LIMIT);
-        Await.until(
-                "a to advertise its lower priority",
-                LIMIT,
-                () -> sniffer.advertisements().stream()
+        waitFor("a to advertise its lower priority")
+                .until(() -> sniffer.advertisements().stream()
                         .anyMatch(advertisement ->
                                 advertisement.source().equals(a.address()) && advertisement.priority() == 50));
 
@@ -221,7 +218,7 @@ class AgentTest {
                 Router.of(Mode.V3_FAST, 200)
                         .holdfast(a, "notify { any = [\"%s\"], stop = [\"%s\"] }".formatted(notify, stop), ""));
         lab.awaitSoleOwner(a, Router.VIP, LIMIT);
-        Await.until("the MASTER hook", LIMIT, () -> a.read("notified").contains("MASTER"));
+        waitFor("the MASTER hook").until(() -> a.read("notified").contains("MASTER"));
         assertThat(agent.terminate()).isZero();
         assertThat(a.read("notified").lines())
                 .containsSubsequence("INSTANCE VI_1 BACKUP 200", "INSTANCE VI_1 MASTER 200", "stop");
@@ -259,14 +256,11 @@ class AgentTest {
                         """.formatted(check, a.interfaceName(), Router.VIP, open, slow, fault));
         agent.process().awaitLine("hook /bin/sh for BACKUP failed: exit status 1: nobody", LIMIT);
         agent.process().awaitLine("not run as root: any user can change " + open, LIMIT);
-        Await.until(
-                "the slow MASTER hook to start", LIMIT, () -> a.read("notified").contains("master"));
+        waitFor("the slow MASTER hook to start").until(() -> a.read("notified").contains("master"));
         a.write("bad", "");
         agent.process().awaitLine("Script check is DOWN: exit status 1: no service", LIMIT);
-        Await.until(
-                "the FAULT hook to run concurrently",
-                LIMIT,
-                () -> a.read("notified").contains("fault"));
+        waitFor("the FAULT hook to run concurrently")
+                .until(() -> a.read("notified").contains("fault"));
         assertThat(a.read("notified")).doesNotContain("open");
     }
 
@@ -280,10 +274,8 @@ class AgentTest {
         agent.awaitVrrpState(Router.INSTANCE, "MASTER", LIMIT);
 
         agent.reload(router.holdfast(a).replace("priority = 150", "priority = 1500"));
-        Await.until(
-                "the rejection in the log",
-                LIMIT,
-                () -> Pattern.compile("priority.*1500|1500.*priority")
+        waitFor("the rejection in the log")
+                .until(() -> Pattern.compile("priority.*1500|1500.*priority")
                         .matcher(agent.log())
                         .find());
         agent.process().awaitLine("holdfast.conf", LIMIT);
@@ -291,10 +283,8 @@ class AgentTest {
         assertThat(agent.vrrpState(Router.INSTANCE)).isEqualTo("MASTER");
 
         agent.reload("holdfast { this is not { a configuration");
-        Await.until(
-                "the second rejection",
-                LIMIT,
-                () -> agent.log()
+        waitFor("the second rejection")
+                .until(() -> agent.log()
                                 .lines()
                                 .filter(line -> line.contains("holdfast.conf"))
                                 .count()
@@ -302,7 +292,7 @@ class AgentTest {
         assertThat(agent.process().isAlive()).isTrue();
 
         agent.reload(router.holdfast(a).replace("priority = 150", "priority = 180"));
-        Await.until("the new priority", LIMIT, () -> agent.stateFile().contains("INSTANCE VI_1 MASTER 180"));
+        waitFor("the new priority").until(() -> agent.stateFile().contains("INSTANCE VI_1 MASTER 180"));
         assertThat(watch.ownerships())
                 .as("the VIP never moved")
                 .hasSize(1)

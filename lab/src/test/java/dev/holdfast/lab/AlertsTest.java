@@ -1,6 +1,9 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Polling.holdsFor;
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.hamcrest.Matchers.equalTo;
 
 import java.nio.file.Path;
 import java.time.Duration;
@@ -36,8 +39,8 @@ class AlertsTest {
                     "ntfy.yml",
                     "{listen-https: ':443', key-file: key, cert-file: cert, auth-file: users, auth-default-access: read-only, visitor-request-limit-burst: 100000}");
             host.start("ntfy", NTFY, "serve", "-c", "ntfy.yml");
-            Await.until(
-                    "ntfy", SOON, () -> host.succeeds("curl", "-sfk", "--noproxy", "*", "https://127.0.0.1/v1/health"));
+            waitFor("ntfy", SOON)
+                    .until(() -> host.succeeds("curl", "-sfk", "--noproxy", "*", "https://127.0.0.1/v1/health"));
             host.exec(
                     SOON,
                     "env",
@@ -64,8 +67,8 @@ class AlertsTest {
         }
 
         void await(String kind, int count) {
-            Await.untilEqual(
-                    "messages of the kind " + kind, SOON, () -> messages(kind).size(), count);
+            waitFor("messages of the kind " + kind, SOON)
+                    .until(() -> messages(kind).size(), equalTo(count));
         }
 
         /** Starts an agent whose host trusts only this server. */
@@ -102,11 +105,8 @@ class AlertsTest {
 
     private static void awaitConnected(AgentProcess... agents) {
         for (AgentProcess agent : agents) {
-            Await.untilEqual(
-                    "the peers of " + agent.host(),
-                    SOON,
-                    () -> agent.status().at("/peers/connected").asInt(),
-                    agents.length - 1);
+            waitFor("the peers of " + agent.host(), SOON)
+                    .until(() -> agent.status().at("/peers/connected").asInt(), equalTo(agents.length - 1));
         }
     }
 
@@ -120,8 +120,7 @@ class AlertsTest {
         lab.awaitSoleOwner(a.host(), Router.VIP, SOON);
         assertThat(b.host().exec("stat", "-c", "%a", FILE)).isEqualTo("600\n");
         assertThat(c.tryCommand("alerts", "test").orThrow().err()).isEmpty();
-        Await.holdsFor(
-                "no host to be lost", QUIET, () -> ntfy.messages("problem").isEmpty());
+        holdsFor("no host to be lost", QUIET, () -> ntfy.messages("problem").isEmpty());
 
         a.process().signal("KILL");
         ntfy.await("problem", 1);
@@ -129,10 +128,10 @@ class AlertsTest {
         // The receiver is unreachable while the host returns.
         ntfy.host().link().cut();
         a.restart();
-        Await.until("a failed attempt", SOON, () -> b.cluster().toString().contains("alerts-failing"));
+        waitFor("a failed attempt", SOON).until(() -> b.cluster().toString().contains("alerts-failing"));
         ntfy.host().link().restore();
         ntfy.await("resolved", 1);
-        Await.holdsFor("no second message", QUIET, () -> {
+        holdsFor("no second message", QUIET, () -> {
             assertThat(ntfy.messages("problem")).hasSize(1);
             assertThat(ntfy.messages("resolved")).hasSize(1);
             return true;
@@ -166,14 +165,15 @@ class AlertsTest {
         assertThat(a.command("status")).contains("[configuration-rejected, reported by b]");
         ntfy.await("problem", 1);
         // Only the affected host exports its problem.
-        Await.untilEqual("the metric", SOON, () -> b.metric("holdfast_problem", "code", "configuration-rejected"), 1.0);
+        waitFor("the metric", SOON)
+                .until(() -> b.metric("holdfast_problem", "code", "configuration-rejected"), equalTo(1.0));
 
         // This host does not trust the server.
         b.reload(good + ntfy.keys());
         Command.Output untrusted = b.tryCommand("alerts", "test");
         assertThat(untrusted.exit()).isOne();
         assertThat(untrusted.err()).contains("[tls]");
-        Await.until("the problem", SOON, () -> b.problems().contains("alerts-failing"));
+        waitFor("the problem", SOON).until(() -> b.problems().contains("alerts-failing"));
         assertThat(b.metric("holdfast_notifications_total", "result", "failure"))
                 .isPositive();
         for (AgentProcess agent : List.of(a, b)) {

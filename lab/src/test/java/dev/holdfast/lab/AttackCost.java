@@ -1,5 +1,6 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -45,10 +46,8 @@ record AttackCost(
         long slowest = 0;
         int unanswered = 0;
         try (Sniffer sniffer = lab.sniffAdvertisementsOf(agent.host())) {
-            Await.until(
-                    "an advertisement before the attack",
-                    Await.LIMIT,
-                    () -> !sniffer.advertisements().isEmpty());
+            waitFor("an advertisement before the attack")
+                    .until(() -> !sniffer.advertisements().isEmpty());
             beginAttack.run();
             long ticksBefore = cpuTicks(agent);
             long start = System.nanoTime();
@@ -63,10 +62,8 @@ record AttackCost(
             double seconds = (System.nanoTime() - start) / 1e9;
             double processors = (cpuTicks(agent) - ticksBefore) / TICKS_PER_SECOND / seconds;
             Instant end = Instant.now();
-            Await.until(
-                    "an advertisement after the attack",
-                    Await.LIMIT,
-                    () -> sniffer.advertisements().stream()
+            waitFor("an advertisement after the attack")
+                    .until(() -> sniffer.advertisements().stream()
                             .anyMatch(advertisement -> advertisement.at().isAfter(end)));
             List<Instant> times = sniffer.advertisements().stream()
                     .map(Sniffer.Advertisement::at)

@@ -1,6 +1,7 @@
 package dev.holdfast.lab;
 
-import static dev.holdfast.lab.Await.LIMIT;
+import static dev.holdfast.lab.Polling.LIMIT;
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
@@ -206,10 +207,8 @@ class AttackTest {
             System.out.println(attacks + ": " + cost);
         }
         if (attacks.contains(Attack.ADVERTISEMENTS)) {
-            Await.until(
-                    "forged signatures to be counted",
-                    LIMIT,
-                    () -> agent.metric("holdfast_vrrp_rejected_total", "reason", "hmac_bad") > 0);
+            waitFor("forged signatures to be counted")
+                    .until(() -> agent.metric("holdfast_vrrp_rejected_total", "reason", "hmac_bad") > 0);
         }
         // The agent must still react to a reload.
         Command.run("rm", "-rf", a.directory().resolve("holdfast.conf").toString())
@@ -221,10 +220,8 @@ class AttackTest {
 
     private static void awaitConnected(AgentProcess... agents) {
         for (AgentProcess agent : agents) {
-            Await.until(
-                    "the other agent to be connected to " + agent.host(),
-                    LIMIT,
-                    () -> agent.metric("holdfast_peers_connected") >= 1);
+            waitFor("the other agent to be connected to " + agent.host())
+                    .until(() -> agent.metric("holdfast_peers_connected") >= 1);
         }
     }
 

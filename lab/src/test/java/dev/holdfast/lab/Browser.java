@@ -1,5 +1,8 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Polling.waitFor;
+import static org.hamcrest.Matchers.notNullValue;
+
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -148,11 +151,14 @@ final class Browser implements AutoCloseable {
         } catch (IOException e) {
             throw new LabException("the browser is gone: " + process.log(), e);
         }
-        JsonNode answer = Await.value("the browser to answer " + method, LIMIT, () -> {
-            synchronized (answered) {
-                return answered.remove(id);
-            }
-        });
+        JsonNode answer = waitFor("the browser to answer " + method, LIMIT)
+                .until(
+                        () -> {
+                            synchronized (answered) {
+                                return answered.remove(id);
+                            }
+                        },
+                        notNullValue());
         if (answer.has("error")) {
             throw new LabException("the browser rejected " + method + ": " + answer);
         }

@@ -1,7 +1,9 @@
 package dev.holdfast.lab;
 
 import static dev.holdfast.lab.AgentCluster.VIP;
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.hamcrest.Matchers.equalTo;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -47,8 +49,8 @@ class ClientsServedTest {
                         "-c",
                         "curl -s -m 2 --noproxy '*' 'http://%s%sdb' | grep w2".formatted(VIP, WebPages.ASK));
         lab.awaitSoleOwner(owner.host(), VIP, LIMIT);
-        Await.until("the database through the proxy", LIMIT, served);
-        Await.untilEqual("the problems", LIMIT, agents.getLast()::problems, List.of());
+        waitFor("the database through the proxy", LIMIT).until(served::getAsBoolean);
+        waitFor("the problems", LIMIT).until(agents.getLast()::problems, equalTo(List.of()));
 
         owner.host()
                 .exec(
@@ -58,8 +60,8 @@ class ClientsServedTest {
         Instant dropped = Instant.now();
         assertThat(served.getAsBoolean()).isFalse();
 
-        Await.untilEqual("the problems", LIMIT, agents.getLast()::problems, List.of("overlay-packets-lost"));
-        Await.until("the database through another proxy", LIMIT, served);
+        waitFor("the problems", LIMIT).until(agents.getLast()::problems, equalTo(List.of("overlay-packets-lost")));
+        waitFor("the database through another proxy", LIMIT).until(served::getAsBoolean);
         System.out.println(
                 "Named and served again after " + dropped.until(Instant.now()).toSeconds() + " s");
         assertThat(dropped.until(Instant.now())).isLessThan(PROMISED);
@@ -74,7 +76,7 @@ class ClientsServedTest {
         doctor.lines()
                 .filter(line -> line.strip().startsWith("sudo nft insert"))
                 .forEach(line -> owner.host().exec("sh", "-c", line.replace("sudo ", "")));
-        Await.untilEqual("the problems", LIMIT, agents.getLast()::problems, List.of());
+        waitFor("the problems", LIMIT).until(agents.getLast()::problems, equalTo(List.of()));
         assertThat(owner.host().holds(VIP)).isFalse();
     }
 
@@ -86,7 +88,8 @@ class ClientsServedTest {
         runUntilItSucceeds(manager, "docker network create --driver overlay --ingress --subnet 10.77.0.0/24 ingress");
         Swarm.createWebService(manager, "page", List.of("--publish=80:80"));
         AgentProcess agent = new AgentCluster().add(manager, "");
-        Await.until("the overlap to be reported", LIMIT, () -> agent.problems().contains("subnet-overlap"));
+        waitFor("the overlap to be reported", LIMIT)
+                .until(() -> agent.problems().contains("subnet-overlap"));
         assertThat(agent.tryCommand("doctor").out()).contains("subnet-overlap");
 
         agent.tryCommand("status")
@@ -97,7 +100,8 @@ class ClientsServedTest {
                 .map(line -> line.replaceFirst("^sudo ", ""))
                 .forEach(command -> runUntilItSucceeds(manager, command));
 
-        Await.until("the overlap to be resolved", LIMIT, () -> !agent.problems().contains("subnet-overlap"));
+        waitFor("the overlap to be resolved", LIMIT)
+                .until(() -> !agent.problems().contains("subnet-overlap"));
         assertThat(manager.get("/networks/ingress").at("/IPAM/Config/0/Subnet").asText())
                 .isEqualTo("10.255.0.0/24");
         assertThat(manager.get("/services/page")
@@ -109,6 +113,6 @@ class ClientsServedTest {
     /** Also answers yes to the command's questions. */
     private static void runUntilItSucceeds(Dockerd manager, String command) {
         String script = "yes | DOCKER_HOST=" + manager.url() + " " + command;
-        Await.until(command, LIMIT, () -> manager.host().succeeds("sh", "-c", script));
+        waitFor(command, LIMIT).until(() -> manager.host().succeeds("sh", "-c", script));
     }
 }

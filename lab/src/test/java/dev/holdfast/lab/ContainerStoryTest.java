@@ -2,7 +2,9 @@ package dev.holdfast.lab;
 
 import static dev.holdfast.lab.AgentCluster.VIP;
 import static dev.holdfast.lab.ContainerImage.on;
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.hamcrest.Matchers.equalTo;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -133,10 +135,8 @@ class ContainerStoryTest {
         // Holdfast only recovers at once if a service is lost together with the hosts.
         Swarm.setAvailability(survivor, "c", "pause");
         Swarm.createWebService(survivor, "app", List.of());
-        Await.until(
-                "the app",
-                LONG,
-                () -> survivor.docker("service", "ps", "--format={{.CurrentState}}", "app")
+        waitFor("the app", LONG)
+                .until(() -> survivor.docker("service", "ps", "--format={{.CurrentState}}", "app")
                         .startsWith("Running"));
         Swarm.setAvailability(survivor, "c", "active");
         awaitHealthy(cluster);
@@ -145,10 +145,8 @@ class ContainerStoryTest {
         awaitMessage(REPAIRED);
         hosts.powerOn().accept(lost);
         // The hosts count as lost until their agents have started, which takes much longer on a busy machine.
-        Await.until(
-                "both hosts to be reachable",
-                LONG,
-                () -> !hosts.holdfast().apply(survivor, "status").contains("unreachable"));
+        waitFor("both hosts to be reachable", LONG)
+                .until(() -> !hosts.holdfast().apply(survivor, "status").contains("unreachable"));
         Instant on = Instant.now();
         awaitMessage(BOTH_BACK);
         awaitHealthy(cluster);
@@ -211,17 +209,15 @@ class ContainerStoryTest {
     }
 
     private void awaitMessage(String title) {
-        Await.untilEqual(
-                "the latest message", LONG, () -> titles().reversed().stream().findFirst(), Optional.of(title));
+        waitFor("the latest message", LONG)
+                .until(() -> titles().reversed().stream().findFirst(), equalTo(Optional.of(title)));
     }
 
     private static void awaitHealthy(SwarmCluster cluster) {
         cluster.awaitAllManagers(LONG);
         for (Dockerd engine : cluster.engines()) {
-            Await.until(
-                    "a healthy cluster, as " + engine.host() + " sees it",
-                    LONG,
-                    () -> engine.host().call(() -> {
+            waitFor("a healthy cluster, as " + engine.host() + " sees it", LONG)
+                    .until(() -> engine.host().call(() -> {
                         try {
                             JsonNode report = new ObjectMapper()
                                     .readTree(Http.getLocal(9651, "/api/v1/cluster")

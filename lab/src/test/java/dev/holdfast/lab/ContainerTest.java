@@ -1,7 +1,10 @@
 package dev.holdfast.lab;
 
 import static dev.holdfast.lab.ContainerImage.on;
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.hamcrest.Matchers.equalTo;
+import static org.hamcrest.Matchers.notNullValue;
 
 import java.io.IOException;
 import java.time.Duration;
@@ -31,13 +34,12 @@ class ContainerTest {
     }
 
     private static void awaitHealth(Dockerd engine, String health) {
-        Await.untilEqual(
-                "the health on " + engine.host(),
-                LONG,
-                () -> engine.get("/containers/holdfast/json")
-                        .at("/State/Health/Status")
-                        .asText(),
-                health);
+        waitFor("the health on " + engine.host(), LONG)
+                .until(
+                        () -> engine.get("/containers/holdfast/json")
+                                .at("/State/Health/Status")
+                                .asText(),
+                        equalTo(health));
     }
 
     private static boolean runs(Dockerd engine, String service) {
@@ -121,22 +123,20 @@ class ContainerTest {
                 }
                 """);
         a.docker("exec", "holdfast", "holdfast", "reload");
-        ProcessHandle child = Await.value(
-                "the script",
-                SOON,
-                () -> processes(a, "sleep 987").stream().findAny().orElse(null));
+        ProcessHandle child = waitFor("the script", SOON)
+                .until(() -> processes(a, "sleep 987").stream().findAny().orElse(null), notNullValue());
         a.host().write(file, config + AgentCluster.PREEMPT);
 
         String started = state(a, "StartedAt");
         signalAgent(a, "KILL");
-        Await.until("a new agent to be MASTER", SOON, () -> log(a).matches("(?s).*status 137.*Entering MASTER.*"));
+        waitFor("a new agent to be MASTER", SOON).until(() -> log(a).matches("(?s).*status 137.*Entering MASTER.*"));
         lab.awaitSoleOwner(a.host(), Router.VIP, SOON);
         assertThat(processes(a, "sleep 987")).contains(child);
         assertThat(state(a, "StartedAt")).isEqualTo(started);
 
         signalAgent(a, "STOP");
         lab.awaitSoleOwner(b.host(), Router.VIP, SOON);
-        Await.until("the watchdog", SOON, () -> log(a).contains("has not responded for 10 seconds"));
+        waitFor("the watchdog", SOON).until(() -> log(a).contains("has not responded for 10 seconds"));
         lab.awaitSoleOwner(a.host(), Router.VIP, SOON);
         assertThat(processes(a, "sleep 987")).contains(child);
         assertThat(state(a, "StartedAt")).isEqualTo(started);
@@ -146,7 +146,7 @@ class ContainerTest {
         a.docker("pause", "holdfast");
         long resumeAt = System.nanoTime() + Duration.ofSeconds(15).toNanos();
         lab.awaitSoleOwner(b.host(), Router.VIP, SOON);
-        Await.until("the watchdog timeout to pass", SOON, () -> System.nanoTime() - resumeAt > 0);
+        waitFor("the watchdog timeout to pass", SOON).until(() -> System.nanoTime() - resumeAt > 0);
         a.docker("unpause", "holdfast");
         lab.awaitSoleOwner(a.host(), Router.VIP, SOON);
         assertThat(processes(a, AGENT)).isEqualTo(agent);
@@ -166,7 +166,7 @@ class ContainerTest {
         Swarm.createService(survivor, "web", 1);
         Swarm.createWebService(survivor, "db", List.of("--mount", "src=db,dst=/data"));
         for (String service : List.of("web", "db")) {
-            Await.until(service + " to run", SOON, () -> engines.stream().anyMatch(engine -> runs(engine, service)));
+            waitFor(service + " to run", SOON).until(() -> engines.stream().anyMatch(engine -> runs(engine, service)));
         }
         Swarm.setAvailability(survivor, "c", "active");
         formCluster(lab, engines);
@@ -187,28 +187,26 @@ class ContainerTest {
             lost.kill();
         }
 
-        Await.until("the VIP on the survivor", SOON, () -> survivor.host().holds(Router.VIP));
+        waitFor("the VIP on the survivor", SOON).until(() -> survivor.host().holds(Router.VIP));
         survivor.awaitForceCall(LONG);
         List<ProcessHandle> crashed = processes(survivor, AGENT);
         signalAgent(survivor, "KILL");
-        Await.until("a new agent", SOON, () -> !crashed.containsAll(processes(survivor, AGENT)));
+        waitFor("a new agent", SOON).until(() -> !crashed.containsAll(processes(survivor, AGENT)));
         // Freeze the new agent while it starts, so that only the crashed agent's helper process can pin.
         signalAgent(survivor, "STOP");
-        Await.until(
-                "the pin", LONG, () -> survivor.get("/services/db").toString().contains("node.hostname"));
+        waitFor("the pin", LONG)
+                .until(() -> survivor.get("/services/db").toString().contains("node.hostname"));
         signalAgent(survivor, "CONT");
 
-        Await.until(
-                "the end of the recovery",
-                LONG,
-                () -> survivor.host()
+        waitFor("the end of the recovery", LONG)
+                .until(() -> survivor.host()
                         .read("host/var/lib/holdfast/heal-journal.jsonl")
                         .contains("quorum recovered"));
         assertThat(state(survivor, "StartedAt"))
                 .as("the container's start after the restart of Docker")
                 .isNotEqualTo(started);
-        Await.until("a leader", LONG, () -> Swarm.leads(survivor));
-        Await.until("the service on the survivor", LONG, () -> runs(survivor, "web"));
+        waitFor("a leader", LONG).until(() -> Swarm.leads(survivor));
+        waitFor("the service on the survivor", LONG).until(() -> runs(survivor, "web"));
         assertThat(survivor.forceCalls()).isEqualTo(1);
         assertThat(log(survivor)).contains("the watchdog has pinned").doesNotContain("cannot read");
         assertThat(survivor.docker("volume", "ls", "--quiet")).isEmpty();

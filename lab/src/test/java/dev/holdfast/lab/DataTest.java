@@ -1,6 +1,9 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Polling.holdsFor;
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.hamcrest.Matchers.equalTo;
 
 import dev.holdfast.lab.SwarmTrial.Setup;
 import java.nio.file.Path;
@@ -26,7 +29,7 @@ class DataTest {
             AgentProcess agent = trial.agent(survivor);
             create(trial, trial.manager(2), List.of("db", "tied", "cache"));
             awaitStatus(agent, ADVICE);
-            Await.until("the warning to name it", SwarmTrial.RAFT, () -> warnsOf(agent, "tied"));
+            waitFor("the warning to name it", SwarmTrial.RAFT).until(() -> warnsOf(agent, "tied"));
             String forecast = agent.tryCommand("whatif", "--lose", "m2").out();
             String doctor = agent.tryCommand("doctor").out();
             String init = survivor.host()
@@ -38,14 +41,12 @@ class DataTest {
                             System.getProperty("holdfast.home"));
             survivor.docker(
                     "service", "update", "-d", "--no-resolve-image", "--constraint-add", "node.hostname==m2", "tied");
-            Await.until("the warning to end", SwarmTrial.RAFT, () -> !warnsOf(agent, "tied"));
+            waitFor("the warning to end", SwarmTrial.RAFT).until(() -> !warnsOf(agent, "tied"));
 
             loseLeader(trial);
             for (String name : List.of("db", "tied", "cache")) {
-                Await.until(
-                        name + " to wait for its host",
-                        SwarmTrial.REJOIN,
-                        () -> survivor.dockerSucceeds("node", "ls")
+                waitFor(name + " to wait for its host", SwarmTrial.REJOIN)
+                        .until(() -> survivor.dockerSucceeds("node", "ls")
                                 && survivor.docker("service", "ps", name).contains("Pending"));
             }
             assertThat(survivor.docker("volume", "ls", "-q")).isEmpty();
@@ -54,16 +55,14 @@ class DataTest {
             String command = "service update --constraint-rm node.hostname==m2 --label-add holdfast.abandon=m2 cache";
             awaitStatus(agent, "cache is down until m2 is available");
             survivor.docker((command + " -d --no-resolve-image").split(" ", -1));
-            Await.until("cache to start", SwarmTrial.RAFT, () -> runs(survivor, "cache"));
+            waitFor("cache to start", SwarmTrial.RAFT).until(() -> runs(survivor, "cache"));
 
             trial.manager(2).host().link().restore();
             trial.agent(trial.manager(2)).restart();
             trial.cluster().awaitAllManagers(SwarmTrial.REJOIN);
-            Await.until("db to run on its original host", SwarmTrial.RAFT, () -> runs(trial.manager(2), "db"));
-            Await.until(
-                    "the temporary pin to be removed",
-                    SwarmTrial.REJOIN,
-                    () -> spec(survivor, "db").matches("(?!.*(holdfast|==m2)).+"));
+            waitFor("db to run on its original host", SwarmTrial.RAFT).until(() -> runs(trial.manager(2), "db"));
+            waitFor("the temporary pin to be removed", SwarmTrial.REJOIN)
+                    .until(() -> spec(survivor, "db").matches("(?!.*(holdfast|==m2)).+"));
             assertThat(spec(survivor, "tied")).contains("node.hostname==m2");
             assertThat(survivor.docker("volume", "ls", "-q").lines()).containsExactly("cache");
             assertThat(agent.status().toString()).doesNotContain("data-left-behind");
@@ -96,19 +95,18 @@ class DataTest {
                     loseLeader(trial);
                     agent.awaitRefusal("data-at-risk", SwarmTrial.REJOIN);
                     assertThat(agent.tryCommand("status").out()).contains("make replicas global", "holdfast heal now");
-                    Await.holdsFor("no forced recovery", SwarmTrial.SOON, () -> survivor.forceCalls() == 0);
+                    holdsFor("no forced recovery", SwarmTrial.SOON, () -> survivor.forceCalls() == 0);
 
                     List<String> stopped = tasks(survivor);
                     agent.tryCommand(SwarmTrial.REJOIN, "heal", "now", "--yes").orThrow();
-                    Await.untilEqual(
-                            "new tasks",
-                            SwarmTrial.REJOIN,
-                            () -> tasks(survivor).stream()
-                                    .filter(id -> !stopped.contains(id))
-                                    .map(task -> task.substring(0, task.indexOf('.')))
-                                    .sorted()
-                                    .toList(),
-                            names);
+                    waitFor("new tasks", SwarmTrial.REJOIN)
+                            .until(
+                                    () -> tasks(survivor).stream()
+                                            .filter(id -> !stopped.contains(id))
+                                            .map(task -> task.substring(0, task.indexOf('.')))
+                                            .sorted()
+                                            .toList(),
+                                    equalTo(names));
                     assertThat(tasks(worker)).isEmpty();
                     assertThat(agent.status().toString()).doesNotContainPattern("db\\d+ was moved");
                 });
@@ -142,19 +140,19 @@ class DataTest {
                             "sh",
                             "-c",
                             "/bin/busybox hostname >>/data/starts; exec /bin/busybox sleep 100000");
-                    Await.until("db to run", SwarmTrial.RAFT, () -> runs(dataHost, "db"));
+                    waitFor("db to run", SwarmTrial.RAFT).until(() -> runs(dataHost, "db"));
                     scheduleOnlyOn(trial, target);
                     awaitStatus(trial.agent(survivor), ADVICE);
 
                     trial.managers().forEach(engine -> trial.configure(engine, "heal.policy = observe"));
                     dataHost.host().link().cut();
-                    Await.until("a replacement", SwarmTrial.RAFT, () -> hasDbTask(survivor, "ready"));
+                    waitFor("a replacement", SwarmTrial.RAFT).until(() -> hasDbTask(survivor, "ready"));
                     trial.manager(3).host().link().cut();
                     trial.agent(survivor).awaitSwarmState("NO_LEADER", SwarmTrial.RAFT);
                     trial.configure(survivor, "");
 
-                    Await.until("db to wait for its host", SwarmTrial.REJOIN, () -> hasDbTask(survivor, "pending"));
-                    Await.until("the replacement to end", SwarmTrial.REJOIN, () -> hasDbTask(survivor, "shutdown"));
+                    waitFor("db to wait for its host", SwarmTrial.REJOIN).until(() -> hasDbTask(survivor, "pending"));
+                    waitFor("the replacement to end", SwarmTrial.REJOIN).until(() -> hasDbTask(survivor, "shutdown"));
                     trial.assertForces(1);
                     assertThat(data.resolve("starts")).hasContent("m2");
                 });
@@ -177,27 +175,24 @@ class DataTest {
 
             worker.host().exec("ip", "rule", "add", "ipproto", "tcp", "dport", "2377", "prohibit");
             trial.manager(2).host().link().cut();
-            Await.until(
-                    "the snapshot",
-                    SwarmTrial.REJOIN,
-                    () -> survivor.host().read("state/heal-journal.jsonl").contains("\"action\":\"snapshot\""));
+            waitFor("the snapshot", SwarmTrial.REJOIN)
+                    .until(() ->
+                            survivor.host().read("state/heal-journal.jsonl").contains("\"action\":\"snapshot\""));
             if (frozen) {
                 agent.process().signalAll("STOP");
             }
-            Await.until("the worker to be marked Down", SwarmTrial.REJOIN, () -> isListedAs(survivor, "w1", "down"));
+            waitFor("the worker to be marked Down", SwarmTrial.REJOIN).until(() -> isListedAs(survivor, "w1", "down"));
             worker.host().exec("ip", "rule", "del", "ipproto", "tcp", "dport", "2377", "prohibit");
-            Await.until("the worker to be back", SwarmTrial.REJOIN, () -> isListedAs(survivor, "w1", "ready"));
+            waitFor("the worker to be back", SwarmTrial.REJOIN).until(() -> isListedAs(survivor, "w1", "ready"));
             if (frozen) {
-                Await.holdsFor(
-                        "one writer", SwarmTrial.SOON, () -> tasks(worker).size() <= 1);
+                holdsFor("one writer", SwarmTrial.SOON, () -> tasks(worker).size() <= 1);
                 agent.process().signalAll("CONT");
             }
 
             Path log = data.resolve("db");
-            Await.until(
-                    "a new writer",
-                    SwarmTrial.REJOIN,
-                    () -> writers(worker, log).size() > 1 && tasks(worker).size() == 1);
+            waitFor("a new writer", SwarmTrial.REJOIN)
+                    .until(() ->
+                            writers(worker, log).size() > 1 && tasks(worker).size() == 1);
             assertThat(writers(worker, log)).doesNotHaveDuplicates();
         });
     }
@@ -211,7 +206,7 @@ class DataTest {
             scheduleOnlyOn(trial, "m2");
             Swarm.createWebService(
                     survivor, "db", List.of("--network=backend", "--endpoint-mode=dnsrr", "--mount=src=db,dst=/data"));
-            Await.until("db to run", SwarmTrial.RAFT, () -> runs(dataHost, "db"));
+            waitFor("db to run", SwarmTrial.RAFT).until(() -> runs(dataHost, "db"));
             for (Dockerd home : List.of(dataHost, survivor)) {
                 scheduleOnlyOn(trial, home.host().name());
                 Swarm.createService(
@@ -221,27 +216,23 @@ class DataTest {
                         "sh",
                         "-c",
                         "while /bin/busybox ping -c 1 -W 3 db; do /bin/busybox sleep 1; done; exit 1");
-                Await.until("the client to run", SwarmTrial.RAFT, () -> runs(home, "client"));
+                waitFor("the client to run", SwarmTrial.RAFT).until(() -> runs(home, "client"));
             }
             Swarm.setAvailability(survivor, "m2", "active");
             awaitStatus(trial.agent(survivor), ADVICE);
 
             loseLeader(trial);
-            Await.until(
-                    "the restart of Docker",
-                    SwarmTrial.REJOIN,
-                    () -> survivor.disruptiveActions().size() > 1);
-            Await.until(
-                    "Swarm to stop restarting both clients while db waits",
-                    SwarmTrial.REJOIN,
-                    () -> hasDbTask(survivor, "pending")
+            waitFor("the restart of Docker", SwarmTrial.REJOIN)
+                    .until(() -> survivor.disruptiveActions().size() > 1);
+            waitFor("Swarm to stop restarting both clients while db waits", SwarmTrial.REJOIN)
+                    .until(() -> hasDbTask(survivor, "pending")
                             && clientStates(survivor).isEmpty());
 
             dataHost.host().link().restore();
             trial.agent(dataHost).restart();
             List<String> running = List.of("running", "running");
-            Await.untilEqual("both clients", SwarmTrial.REJOIN, () -> clientStates(survivor), running);
-            Await.holdsFor(
+            waitFor("both clients", SwarmTrial.REJOIN).until(() -> clientStates(survivor), equalTo(running));
+            holdsFor(
                     "both clients",
                     SwarmTrial.SOON,
                     () -> clientStates(survivor).equals(running));
@@ -275,7 +266,7 @@ class DataTest {
                 "sh",
                 "-c",
                 "while :; do /bin/busybox hostname >>/data/" + name + "; /bin/busybox sleep 1; done");
-        Await.until(name + " to run", SwarmTrial.RAFT, () -> runs(home, name));
+        waitFor(name + " to run", SwarmTrial.RAFT).until(() -> runs(home, name));
     }
 
     /** Returns the containers in the order in which they took turns to write. */
@@ -317,7 +308,7 @@ class DataTest {
                 .toList();
         others.forEach(other -> Swarm.setAvailability(manager, other.host().name(), "pause"));
         names.forEach(name -> Swarm.createWebService(manager, name, List.of("--mount", "src=" + name + ",dst=/data")));
-        names.forEach(name -> Await.until(name + " to run", SwarmTrial.RAFT, () -> runs(home, name)));
+        names.forEach(name -> waitFor(name + " to run", SwarmTrial.RAFT).until(() -> runs(home, name)));
         others.forEach(other -> Swarm.setAvailability(manager, other.host().name(), "active"));
     }
 
@@ -327,10 +318,8 @@ class DataTest {
         trial.agent(trial.manager(2)).close();
         agent.terminate();
         trial.manager(2).host().link().cut();
-        Await.until(
-                "the leader to be gone",
-                SwarmTrial.REJOIN,
-                () -> !trial.manager(1).dockerSucceeds("node", "ls"));
+        waitFor("the leader to be gone", SwarmTrial.REJOIN)
+                .until(() -> !trial.manager(1).dockerSucceeds("node", "ls"));
         agent.restart();
     }
 
@@ -351,9 +340,7 @@ class DataTest {
     }
 
     private static void awaitStatus(AgentProcess agent, String text) {
-        Await.until(
-                "the status to say " + text,
-                SwarmTrial.RAFT,
-                () -> agent.tryCommand("status").out().contains(text));
+        waitFor("the status to say " + text, SwarmTrial.RAFT)
+                .until(() -> agent.tryCommand("status").out().contains(text));
     }
 }

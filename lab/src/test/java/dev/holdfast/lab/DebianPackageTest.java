@@ -1,6 +1,8 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.hamcrest.Matchers.equalTo;
 
 import dev.holdfast.lab.Router.Mode;
 import java.io.IOException;
@@ -111,11 +113,11 @@ class DebianPackageTest {
     }
 
     private static void await(Debian debian, String property, String value) {
-        Await.until(
-                property + " of the service to be " + value + ", which is " + debian.property(UNIT, property) + "\n"
-                        + journal(debian),
-                SOON,
-                () -> debian.property(UNIT, property).equals(value));
+        waitFor(
+                        property + " of the service to be " + value + ", which is " + debian.property(UNIT, property)
+                                + "\n" + journal(debian),
+                        SOON)
+                .until(() -> debian.property(UNIT, property), equalTo(value));
     }
 
     @Test
@@ -130,10 +132,8 @@ class DebianPackageTest {
         assertThat(install(debian, first)).contains("To create a cluster, run: sudo holdfast init\n");
 
         systemctl(debian, "start");
-        Await.until(
-                "systemctl status to show the next step",
-                SOON,
-                () -> debian.run("systemctl", "status", UNIT)
+        waitFor("systemctl status to show the next step", SOON)
+                .until(() -> debian.run("systemctl", "status", UNIT)
                         .out()
                         .contains("To create a cluster, run: sudo holdfast init\n"));
         assertThat(debian.run("systemctl", "is-enabled", UNIT).out()).isEqualTo("enabled\n");
@@ -174,10 +174,8 @@ class DebianPackageTest {
         assertThat(debian.run(QUARANTINE, "end").err()).contains("stop the agent first");
 
         debian.write("/run/ready", "");
-        Await.until(
-                "the shutdown order to apply",
-                SOON,
-                () -> debian.property("holdfast-shutdown.target", "ActiveState").equals("active"));
+        waitFor("the shutdown order to apply", SOON)
+                .until(() -> debian.property("holdfast-shutdown.target", "ActiveState"), equalTo("active"));
         debian.run("systemctl", "start", "down.target").orThrow();
         assertThat(debian.run("cat", "/run/agent-state").out()).isEqualTo("inactive\n");
 
@@ -237,14 +235,13 @@ class DebianPackageTest {
         assertThat(debian.property(UNIT, "ActiveState")).isEqualTo("active");
         lab.awaitSoleOwner(a, Router.VIP, SOON);
         await(debian, "StatusText", "VI_1 MASTER");
-        Await.until(
-                "the hook to run",
-                SOON,
-                () -> debian.run("cat", "/var/log/qube/kpld.log")
+        waitFor("the hook to run", SOON)
+                .until(() -> debian.run("cat", "/var/log/qube/kpld.log")
                         .out()
                         .contains(" - EVENT: INSTANCE NODE: VI_1 STATE: MASTER\n"));
         // The agent must be able to kill a timed-out script that runs as another user.
-        Await.until("the slow script to be killed", SOON, () -> journal(debian).contains("Script slow is DOWN"));
+        waitFor("the slow script to be killed", SOON)
+                .until(() -> journal(debian).contains("Script slow is DOWN"));
         assertThat(debian.run("cat", "/proc/sys/net/ipv4/conf/eth0/promote_secondaries")
                         .out())
                 .isEqualTo("1\n");
@@ -281,17 +278,13 @@ class DebianPackageTest {
         debian.write(CONFIG, Router.of(Mode.V3_FAST, 999).holdfast(a));
         assertThat(debian.run("systemctl", "reload", UNIT).ok()).isFalse();
         assertThat(journal(debian, "err")).contains("priority = 999 is not accepted");
-        Await.until(
-                "the problem to fire",
-                Await.LIMIT,
-                () -> debian.run("curl", "-s", "127.0.0.1:9651/metrics")
+        waitFor("the problem to fire")
+                .until(() -> debian.run("curl", "-s", "127.0.0.1:9651/metrics")
                         .out()
                         .lines()
                         .anyMatch(line -> line.matches(".*code=\"configuration-rejected\".* 1\\.0")));
-        Await.until(
-                "the agent to reject it too",
-                SOON,
-                () -> journal(debian, "err").contains("keeping the previous configuration"));
+        waitFor("the agent to reject it too", SOON)
+                .until(() -> journal(debian, "err").contains("keeping the previous configuration"));
         assertThat(a.holds(Router.VIP)).isTrue();
         debian.write(CONFIG, Router.of(Mode.V3_FAST, 100).holdfast(a));
         systemctl(debian, "reload");
@@ -336,7 +329,7 @@ class DebianPackageTest {
                 dropIn, "[Service]\nEnvironment=\"HOLDFAST_JAVA_OPTS=-Xms6m -Xmx6m -Xmn2500k -XX:SurvivorRatio=1\"\n");
         debian.run("systemctl", "daemon-reload").orThrow();
         debian.run("systemctl", "restart", "--no-block", UNIT).orThrow();
-        Await.until("it to fail six times", SOON, () -> Integer.parseInt(debian.property(UNIT, "NRestarts")) >= 6);
+        waitFor("it to fail six times", SOON).until(() -> Integer.parseInt(debian.property(UNIT, "NRestarts")) >= 6);
         await(debian, "ExecMainStatus", "1");
         debian.run("rm", dropIn).orThrow();
         debian.run("systemctl", "daemon-reload").orThrow();
@@ -357,7 +350,7 @@ class DebianPackageTest {
         lab.awaitSoleOwner(a, Router.VIP, SOON);
         Probe probe = new Probe(client, Router.VIP, List.of(a, b));
         lab.closeWithLab(probe);
-        Await.until("a to answer", SOON, () -> probe.currentResponder().equals(Optional.of("a")));
+        waitFor("a to answer", SOON).until(() -> probe.currentResponder(), equalTo(Optional.of("a")));
         Instant start = Instant.now();
 
         install(debian, second);
@@ -367,7 +360,7 @@ class DebianPackageTest {
                 .isEqualTo("1.0.1");
         assertThat(debian.run("cat", CONFIG).out()).isEqualTo(config);
         lab.awaitSoleOwner(a, Router.VIP, SOON);
-        Await.until("a to answer again", SOON, () -> probe.currentResponder().equals(Optional.of("a")));
+        waitFor("a to answer again", SOON).until(() -> probe.currentResponder(), equalTo(Optional.of("a")));
         assertThat(probe.longestGapSince(start).length()).isLessThan(PLANNED);
         assertThat(journal(debian)).contains("stopped (" + b.address() + " took over");
 

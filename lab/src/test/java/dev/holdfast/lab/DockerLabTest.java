@@ -1,7 +1,8 @@
 package dev.holdfast.lab;
 
-import static dev.holdfast.lab.Await.LIMIT;
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.hamcrest.Matchers.equalTo;
 
 import java.util.List;
 import java.util.function.Function;
@@ -25,22 +26,19 @@ class DockerLabTest {
         a.awaitReady();
         b.awaitReady();
         Swarm.ofManagers(List.of(a, b));
-        Await.untilEqual(
-                "the names of all nodes", LIMIT, () -> sorted(Swarm.nodes(a), Swarm.Node::name), List.of("a", "b"));
+        waitFor("the names of all nodes")
+                .until(() -> sorted(Swarm.nodes(a), Swarm.Node::name), equalTo(List.of("a", "b")));
         Swarm.createSecret(a, "password", "1234");
         Swarm.createService(a, "web", 1);
-        Await.until("a to lead", LIMIT, () -> Swarm.leads(a));
-        Await.untilEqual(
-                "the roles that b knows",
-                LIMIT,
-                () -> sorted(Swarm.nodes(b), Swarm.Node::role),
-                List.of("manager", "manager"));
+        waitFor("a to lead").until(() -> Swarm.leads(a));
+        waitFor("the roles that b knows")
+                .until(() -> sorted(Swarm.nodes(b), Swarm.Node::role), equalTo(List.of("manager", "manager")));
         assertThat(a.forceCalls()).isZero();
         assertThat(a.mutatingCalls()).anySatisfy(call -> assertThat(call).endsWith("/services/create"));
         assertThat(b.mutatingCalls()).noneMatch(call -> call.endsWith("/services/create"));
 
         b.pause();
-        Await.until("a to lose its quorum", LIMIT, () -> Swarm.nodes(a).isEmpty());
+        waitFor("a to lose its quorum").until(() -> Swarm.nodes(a).isEmpty());
         a.docker(
                 "swarm",
                 "init",
@@ -48,8 +46,8 @@ class DockerLabTest {
                 "--advertise-addr",
                 a.host().address());
         assertThat(a.forceCalls()).isOne();
-        Await.untilEqual("the secrets", LIMIT, () -> Swarm.secrets(a), List.of("password"));
+        waitFor("the secrets").until(() -> Swarm.secrets(a), equalTo(List.of("password")));
         a.restart(lab);
-        Await.untilEqual("the services after a restart", LIMIT, () -> Swarm.services(a), List.of("web"));
+        waitFor("the services after a restart").until(() -> Swarm.services(a), equalTo(List.of("web")));
     }
 }

@@ -1,7 +1,9 @@
 package dev.holdfast.lab;
 
 import static dev.holdfast.lab.ContainerImage.on;
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.hamcrest.Matchers.notNullValue;
 
 import dev.holdfast.lab.shop.Machines;
 import java.io.IOException;
@@ -60,8 +62,8 @@ class DockerRestartTest {
         Dockerd survivor = cluster.engines().getLast();
         startComposeContainer(survivor, file -> file.replaceFirst(".*/swarm:ro\n", ""));
 
-        Await.until(
-                "the warning", LONG, () -> inContainer(survivor, "status").contains("cannot read the Swarm's state"));
+        waitFor("the warning", LONG)
+                .until(() -> inContainer(survivor, "status").contains("cannot read the Swarm's state"));
         loseQuorum(cluster, words -> inContainer(survivor, words));
         assertThat(inContainer(survivor, "heal now --yes")).endsWith("exit status 0");
         awaitMessage("b recovered the Swarm");
@@ -82,7 +84,7 @@ class DockerRestartTest {
         SwarmCluster cluster = startSwarm(lab);
         Dockerd survivor = cluster.engines().getLast();
         startReadmeContainer(survivor);
-        Await.until("the agent", LONG, () -> survivor.host().holds(AgentCluster.VIP));
+        waitFor("the agent", LONG).until(() -> survivor.host().holds(AgentCluster.VIP));
         long daemon = survivor.pid();
         loseQuorum(cluster, words -> inContainer(survivor, words));
 
@@ -107,8 +109,8 @@ class DockerRestartTest {
         assertThat(holdfast.apply("doctor")).contains(WOULD_NOT_START, "unknown log opt 'max-sze'");
 
         Files.writeString(settings, "{ \"bip\": \"172.30.0.1\" }");
-        Await.until(
-                "the status to report it", LONG, () -> holdfast.apply("status").contains("bip must be"));
+        waitFor("the status to report it", LONG)
+                .until(() -> holdfast.apply("status").contains("bip must be"));
         assertThat(holdfast.apply("doctor")).containsOnlyOnce(WOULD_NOT_START);
         boolean canValidate = !survivor.version().startsWith("20.");
         if (canValidate) {
@@ -183,11 +185,9 @@ class DockerRestartTest {
 
     /** Waits until the agent has saved the end of Docker's Raft log, by which it would detect a restored backup. */
     private static void awaitRaftIndex(Dockerd engine, String stateDirectory) {
-        Await.until("the VIP", LONG, () -> engine.host().holds(AgentCluster.VIP));
-        Await.until(
-                "the index of the Raft log",
-                Duration.ofSeconds(90),
-                () -> !engine.host()
+        waitFor("the VIP", LONG).until(() -> engine.host().holds(AgentCluster.VIP));
+        waitFor("the index of the Raft log", Duration.ofSeconds(90))
+                .until(() -> !engine.host()
                         .exec("sh", "-c", "grep -rls '\"lastLogIndex\":[1-9]' " + stateDirectory + "; true")
                         .isBlank());
     }
@@ -197,28 +197,24 @@ class DockerRestartTest {
         Dockerd survivor = cluster.engines().getLast();
         lost.host().link().cut();
         lost.kill();
-        Await.until(
-                "the loss of the quorum",
-                LONG,
-                () -> survivor.get("/info").at("/Swarm/Error").asText().contains("does not have a leader"));
-        Await.until(
-                "a possible recovery", LONG, () -> holdfast.apply("heal now").contains("was not confirmed"));
+        waitFor("the loss of the quorum", LONG)
+                .until(() -> survivor.get("/info").at("/Swarm/Error").asText().contains("does not have a leader"));
+        waitFor("a possible recovery", LONG)
+                .until(() -> holdfast.apply("heal now").contains("was not confirmed"));
     }
 
     private AlertReceiver.Message awaitMessage(String text) {
-        return Await.value(
-                "a notification with \"" + text + "\"",
-                LONG,
-                () -> messages.stream()
-                        .filter(message -> message.toString().contains(text))
-                        .findFirst()
-                        .orElse(null));
+        return waitFor("a notification with \"" + text + "\"", LONG)
+                .until(
+                        () -> messages.stream()
+                                .filter(message -> message.toString().contains(text))
+                                .findFirst()
+                                .orElse(null),
+                        notNullValue());
     }
 
     private static void awaitWebService(Dockerd engine) {
-        Await.until(
-                "the service",
-                LONG,
-                () -> engine.get("/containers/json").toString().contains("/web."));
+        waitFor("the service", LONG)
+                .until(() -> engine.get("/containers/json").toString().contains("/web."));
     }
 }

@@ -1,7 +1,9 @@
 package dev.holdfast.lab;
 
-import static dev.holdfast.lab.Await.LIMIT;
+import static dev.holdfast.lab.Polling.LIMIT;
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.hamcrest.Matchers.equalTo;
 
 import dev.holdfast.lab.Router.Mode;
 import java.nio.file.Path;
@@ -134,14 +136,13 @@ class DoctorTest {
     /** Runs doctor until it reports exactly the expected packet loss, because a busy agent may respond too late. */
     private static Command.Output awaitLost(AgentProcess agent, String... expected) {
         List<Command.Output> outputs = new ArrayList<>();
-        Await.untilEqual(
-                "the lost packets",
-                LIMIT,
-                () -> {
-                    outputs.add(agent.tryCommand("doctor"));
-                    return lost(outputs.getLast());
-                },
-                Stream.of(expected).sorted().toList());
+        waitFor("the lost packets")
+                .until(
+                        () -> {
+                            outputs.add(agent.tryCommand("doctor"));
+                            return lost(outputs.getLast());
+                        },
+                        equalTo(Stream.of(expected).sorted().toList()));
         return outputs.getLast();
     }
 
@@ -175,10 +176,8 @@ class DoctorTest {
         agentA.awaitUp();
         agentB.awaitUp();
         agentA.awaitVrrpState("M6", "MASTER", LIMIT);
-        Await.until(
-                "the channel",
-                LIMIT,
-                () -> agentA.status().at("/peers/connected").asInt() == 1);
+        waitFor("the channel")
+                .until(() -> agentA.status().at("/peers/connected").asInt() == 1);
         int logged = bystander.process().lines().size();
 
         a.exec("nft", """
@@ -215,10 +214,11 @@ class DoctorTest {
         b.exec("iptables", "-F");
         b.exec("ip6tables", "-A", "INPUT", "-p", "112", "-s", Router.ipv6(a), "-j", "DROP");
         b.exec("ip", "link", "set", "eth0", "mtu", "1400");
-        Await.until(
-                "two MASTERs",
-                LIMIT,
-                () -> agentA.cluster().path("problems").findValuesAsText("code").contains("two-masters"));
+        waitFor("two MASTERs")
+                .until(() -> agentA.cluster()
+                        .path("problems")
+                        .findValuesAsText("code")
+                        .contains("two-masters"));
         output = awaitLost(
                 agentA,
                 "(IP protocol 112, unicast) from a do not reach b. They are dropped by the firewall on b or by the network.",
@@ -263,25 +263,21 @@ class DoctorTest {
         AgentProcess agentA = AgentProcess.start(a, config(a, 100, ""));
         AgentProcess agentB = AgentProcess.start(b, config(b, 100, ""));
         Path config = b.directory().resolve("holdfast.conf");
-        Await.until(
-                "one MASTER",
-                LIMIT,
-                () -> agentA.vrrpState(Router.INSTANCE).equals("MASTER")
+        waitFor("one MASTER")
+                .until(() -> agentA.vrrpState(Router.INSTANCE).equals("MASTER")
                         != agentB.vrrpState(Router.INSTANCE).equals("MASTER"));
-        Await.untilEqual("the finding", LIMIT, () -> findings(doctor(b, config)), List.of("configuration"));
+        waitFor("the finding").until(() -> findings(doctor(b, config)), equalTo(List.of("configuration")));
         agentB.reload(config(b, 90, ""));
         lab.awaitSoleOwner(a, Router.VIP, LIMIT);
-        Await.until("doctor to find no problems", LIMIT, () -> doctor(b, config).ok());
+        waitFor("doctor to find no problems").until(() -> doctor(b, config).ok());
 
         // With different VRRP versions, each agent rejects the other's advertisements and reports why.
         agentB.reload(
                 config(b, 90, "holdfast.vrrp.instances." + Router.INSTANCE + " { version = 2, advert-interval = 1s }"));
         agentB.awaitVrrpState(Router.INSTANCE, "MASTER", LIMIT);
         for (AgentProcess agent : List.of(agentA, agentB)) {
-            Await.until(
-                    "the reason on " + agent.host().name(),
-                    LIMIT,
-                    () -> agent.command("status").contains("a different VRRP version"));
+            waitFor("the reason on " + agent.host().name())
+                    .until(() -> agent.command("status").contains("a different VRRP version"));
         }
     }
 
@@ -294,26 +290,19 @@ class DoctorTest {
         }
         AgentProcess master = agents.getFirst();
         for (AgentProcess agent : agents) {
-            Await.until(
-                    agent.host().name() + " to list all hosts",
-                    LIMIT,
-                    () -> agent.command("status")
+            waitFor(agent.host().name() + " to list all hosts")
+                    .until(() -> agent.command("status")
                                     .lines()
                                     .filter(line -> line.matches("[abc] +\\S+ +(MASTER|BACKUP)\\b.*"))
                                     .count()
                             == 3);
         }
         agents.get(1).process().kill();
-        Await.until(
-                "b to be reported as down",
-                LIMIT,
-                () -> master.command("status").contains("b is down"));
+        waitFor("b to be reported as down").until(() -> master.command("status").contains("b is down"));
         master.restart();
-        Await.until(
-                "b to still be reported as down",
-                LIMIT,
-                () -> master.command("status").contains("b is down"));
+        waitFor("b to still be reported as down")
+                .until(() -> master.command("status").contains("b is down"));
         master.command("forget", "b");
-        Await.until("b to be forgotten", LIMIT, () -> !master.command("status").contains("b is down"));
+        waitFor("b to be forgotten").until(() -> !master.command("status").contains("b is down"));
     }
 }

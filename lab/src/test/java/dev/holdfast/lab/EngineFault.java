@@ -1,5 +1,6 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.lab.EngineProxy.Call;
@@ -87,10 +88,8 @@ enum EngineFault implements SwarmTrial.Scenario {
             Instant cut = leader.host().link().cut();
             SwarmCluster.awaitLeader(trial.managersExcept(List.of(leader)), SwarmTrial.RAFT);
             trial.took("leader", cut);
-            Await.until(
-                    "m2 to be MASTER",
-                    SwarmTrial.SOON,
-                    () -> trial.manager(2).host().holds(Router.VIP));
+            waitFor("m2 to be MASTER", SwarmTrial.SOON)
+                    .until(() -> trial.manager(2).host().holds(Router.VIP));
             trial.waitOutDelay();
             trial.assertForces(0);
             trial.proxy(trial.manager(2)).intercept(Interceptor.NONE);

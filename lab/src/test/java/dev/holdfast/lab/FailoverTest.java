@@ -1,7 +1,10 @@
 package dev.holdfast.lab;
 
-import static dev.holdfast.lab.Await.LIMIT;
+import static dev.holdfast.lab.Polling.LIMIT;
+import static dev.holdfast.lab.Polling.holdsFor;
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.hamcrest.Matchers.equalTo;
 
 import dev.holdfast.lab.Router.Mode;
 import java.time.Duration;
@@ -57,10 +60,8 @@ class FailoverTest {
         run(second, b, Router.of(mode, LOW, a));
 
         lab.awaitSoleOwner(a, Router.VIP, LIMIT);
-        Await.until(
-                "the first advertisement from a",
-                LIMIT,
-                () -> sniffer.lastAdvertisementOf(a).isPresent());
+        waitFor("the first advertisement from a")
+                .until(() -> sniffer.lastAdvertisementOf(a).isPresent());
         assertThat(client.succeeds("ping", "-c1", "-W2", Router.VIP)).isTrue();
         assertThat(client.neighbor(Router.VIP)).contains(a.mac());
         // With unicast, the advertisements of b only reach the wire if b has resolved a's address before the cut.
@@ -69,16 +70,11 @@ class FailoverTest {
         Instant cut = Instant.now();
         a.link().cut();
         Instant taken = watch.awaitTakenBy(b, cut, LIMIT);
-        Await.until(
-                "the client to send to b",
-                LIMIT,
-                () -> client.neighbor(Router.VIP).equals(Optional.of(b.mac())));
+        waitFor("the client to send to b").until(() -> client.neighbor(Router.VIP), equalTo(Optional.of(b.mac())));
 
         // Once the sniffer has recorded b's first advertisement, it has recorded all earlier packets too.
-        Await.until(
-                "the first advertisement from b",
-                LIMIT,
-                () -> sniffer.lastAdvertisementOf(b).isPresent());
+        waitFor("the first advertisement from b")
+                .until(() -> sniffer.lastAdvertisementOf(b).isPresent());
         Instant lastHeard = sniffer.lastAdvertisementOf(a).orElseThrow().at();
         Duration masterDown = Duration.ofMillis(mode.masterDownMillis(LOW));
         assertThat(Duration.between(lastHeard, taken))
@@ -95,10 +91,7 @@ class FailoverTest {
             // A MASTER that never heard its rival has no reason to announce the VIP again. Holdfast therefore sends a
             // last advertisement when it yields. keepalived only does so with higher_prio_send_advert, and otherwise
             // clients have to wait until their ARP entries expire.
-            Await.until(
-                    "the client to send to a",
-                    LIMIT,
-                    () -> client.neighbor(Router.VIP).equals(Optional.of(a.mac())));
+            waitFor("the client to send to a").until(() -> client.neighbor(Router.VIP), equalTo(Optional.of(a.mac())));
         }
         if (second == Program.HOLDFAST) {
             assertThat(sniffer.arps().stream()
@@ -125,12 +118,12 @@ class FailoverTest {
         Random random = new Random(1);
         for (int round = 0; round < 6; round++) {
             a.link().cut();
-            Await.until("answers from b", LIMIT, () -> probe.currentResponder().equals(Optional.of("b")));
+            waitFor("answers from b").until(() -> probe.currentResponder(), equalTo(Optional.of("b")));
             // Both sides advertise every 100 ms, so a random delay varies whose advertisement gets through first.
             Duration anyPhase = Duration.ofMillis(100 + random.nextInt(100));
-            Await.holdsFor("b owns the VIP", anyPhase, () -> b.holds(Router.VIP));
+            holdsFor("b owns the VIP", anyPhase, () -> b.holds(Router.VIP));
             Instant restored = a.link().restore();
-            Await.until("answers from a", LIMIT, () -> probe.currentResponder().equals(Optional.of("a")));
+            waitFor("answers from a").until(() -> probe.currentResponder(), equalTo(Optional.of("a")));
             // Without a gratuitous ARP, the client would keep sending to the old host for more than 5 s.
             assertThat(probe.longestGapSince(restored).length())
                     .as("round %d: the outage after the repair", round)

@@ -1,5 +1,6 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Polling.waitFor;
 import static dev.holdfast.lab.RouterPair.VIP_4;
 import static dev.holdfast.lab.RouterPair.VIP_6;
 import static dev.holdfast.lab.RouterPair.awaitLogged;
@@ -280,7 +281,7 @@ enum Fault {
                 Instant restored = unplugAndPlug(routers);
                 routers.awaitOwners(Set.of(routers.first()));
                 awaitLogged(routers.first(), logStart, "HTTP: closing 0\\.0\\.0\\.0:9651.*too many open files");
-                Await.until("a client to be cut off", Await.LIMIT, clients::areCutOff);
+                waitFor("a client to be cut off").until(clients::areCutOff);
                 awaitLogged(routers.first(), logStart, "HTTP: listening on");
                 return restored;
             } finally {

@@ -9,6 +9,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.Stream;
+import org.awaitility.core.ConditionTimeoutException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -54,7 +55,7 @@ class FaultsSoakTest {
             try {
                 Instant restored = fault.inject(routers);
                 routers.assertStableSince(restored);
-            } catch (LabException | AssertionError e) {
+            } catch (LabException | ConditionTimeoutException | AssertionError e) {
                 throw new AssertionError(
                         "seed %d, after %s (-D%s=%d -D%s=1 repeats it)".formatted(seed, injected, SEED, seed, ROUNDS),
                         e);

@@ -1,6 +1,8 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.hamcrest.Matchers.equalTo;
 
 import java.nio.file.Path;
 import java.time.Duration;
@@ -32,10 +34,8 @@ class FenceCheckSoakTest {
         startCluster(lab);
 
         partitionAndDeploy("with-device", List.of(survivor.host(), cluster.gateway(), device));
-        Await.until(
-                "a critical alert",
-                LIMIT,
-                () -> notifications.stream()
+        waitFor("a critical alert", LIMIT)
+                .until(() -> notifications.stream()
                         .anyMatch(message -> message.critical()
                                 && message.firing().toString().contains("fence-check-failed")));
         restoreAndExpectService("with-device");
@@ -48,7 +48,7 @@ class FenceCheckSoakTest {
         majority.forEach(this::powerOff);
         survivor.awaitForceCall(LIMIT);
         SwarmCluster.awaitLeader(List.of(survivor), LIMIT);
-        Await.until("the service to run again", LIMIT, this::survivorRunsService);
+        waitFor("the service to run again", LIMIT).until(this::survivorRunsService);
         assertThat(cluster.forceCalls()).isOne();
         assertThat(device.read("confirmed").lines())
                 .as("one run for each lost manager")
@@ -84,10 +84,8 @@ class FenceCheckSoakTest {
     /** A recovery is only urgent if the lost hosts ran a service. */
     private void moveServiceOffSurvivor() {
         Swarm.setAvailability(survivor, "m1", "drain");
-        Await.until(
-                "the service to leave m1",
-                LIMIT,
-                () -> !survivorRunsService()
+        waitFor("the service to leave m1", LIMIT)
+                .until(() -> !survivorRunsService()
                         && majority.stream()
                                 .anyMatch(engine -> engine.docker("ps").contains("app.1")));
         Swarm.setAvailability(survivor, "m1", "active");
@@ -102,10 +100,8 @@ class FenceCheckSoakTest {
         moveServiceOffSurvivor();
         cluster.network().split(List.of(minority, SwarmCluster.hosts(majority)));
         Swarm.createService(SwarmCluster.awaitLeader(majority, LIMIT), service, 0);
-        Await.until(
-                "the fence check to block the recovery",
-                LIMIT,
-                () -> agent.status().at("/swarm/reason").asText().equals("fence-check-failed"));
+        waitFor("the fence check to block the recovery", LIMIT)
+                .until(() -> agent.status().at("/swarm/reason").asText(), equalTo("fence-check-failed"));
     }
 
     private void restoreAndExpectService(String service) {

@@ -1,5 +1,7 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Polling.holdsFor;
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
@@ -25,7 +27,7 @@ class FrozenManagerSoakTest {
             frozen.host().link().cut();
             trial.agent(frozen).process().signalAll("STOP");
             frozen.signalWithContainers("STOP");
-            Await.until("the forced recovery", SwarmTrial.REJOIN, () -> forcing.forceCalls() == 1);
+            waitFor("the forced recovery", SwarmTrial.REJOIN).until(() -> forcing.forceCalls() == 1);
             SwarmTrial.pass(Duration.ofSeconds(21));
 
             isolated.host().link().restore();
@@ -33,7 +35,7 @@ class FrozenManagerSoakTest {
             frozen.signalWithContainers("CONT");
             trial.agent(frozen).process().signalAll("CONT");
             trial.assertKept(trial.cluster().awaitAllManagers(SwarmTrial.REJOIN));
-            Await.holdsFor(
+            holdsFor(
                     "no conflict",
                     Duration.ofSeconds(45),
                     () -> trial.managers().stream()

@@ -2,7 +2,9 @@ package dev.holdfast.lab;
 
 import static dev.holdfast.lab.AgentCluster.VIP;
 import static dev.holdfast.lab.ContainerImage.on;
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.hamcrest.Matchers.equalTo;
 
 import java.io.IOException;
 import java.util.List;
@@ -38,10 +40,8 @@ class HandMadeContainerTest {
     }
 
     private static void awaitDoctor(Dockerd engine, String sentence) {
-        Await.until(
-                "the doctor to say: " + sentence,
-                Await.LIMIT,
-                () -> holdfast(engine, "doctor").contains(sentence));
+        waitFor("the doctor to say: " + sentence)
+                .until(() -> holdfast(engine, "doctor").contains(sentence));
     }
 
     @Test
@@ -55,12 +55,12 @@ class HandMadeContainerTest {
                 engine,
                 "docker service create -d --no-resolve-image --name hf --mode global --restart-condition none --network host"
                         + " --cap-add NET_ADMIN --env-file holdfast.env --mount type=bind,src=${DOCKER_HOST#unix://},dst=/var/run/docker.sock holdfast");
-        Await.untilEqual(
-                "the task's log",
-                Await.LIMIT,
-                () -> on(engine, "docker ps -aq -f exited=2 | xargs -r docker logs 2>&1"),
-                "error: Holdfast cannot run as a Swarm service. A recovery stops the Swarm's tasks, which would include the agent that has to finish it. Remove the service."
-                        + works);
+        waitFor("the task's log")
+                .until(
+                        () -> on(engine, "docker ps -aq -f exited=2 | xargs -r docker logs 2>&1"),
+                        equalTo(
+                                "error: Holdfast cannot run as a Swarm service. A recovery stops the Swarm's tasks, which would include the agent that has to finish it. Remove the service."
+                                        + works));
 
         for (String start : List.of(line, line.replaceFirst(SOCKET, ""))) {
             assertThat(runOnce(engine, start.replace("--network host", "")))
@@ -91,22 +91,20 @@ class HandMadeContainerTest {
                 old,
                 "vrrp_instance VI_1 {\n interface eth0\n virtual_router_id 51\n virtual_ipaddress {\n " + VIP
                         + "/24\n }\n}\n");
-        lab.awaitSoleOwner(old, VIP, Await.LIMIT);
+        lab.awaitSoleOwner(old, VIP, Polling.LIMIT);
         String line = ContainerImage.readmeLine(engine);
         on(engine, line);
-        Await.until("the agent", Await.LIMIT, () -> holdfast(engine, "status").contains("[advertisements-unsigned]"));
+        waitFor("the agent").until(() -> holdfast(engine, "status").contains("[advertisements-unsigned]"));
         assertThat(lab.ownersOf(VIP)).containsExactly(old);
 
         old.link().cut();
-        Await.until("the failover", Await.LIMIT, () -> engine.host().holds(VIP));
+        waitFor("the failover").until(() -> engine.host().holds(VIP));
         on(engine, "docker rm -f holdfast; echo HOLDFAST_PRIORITY=7 >>holdfast.env; " + line);
-        Await.until(
-                "the new agent",
-                Await.LIMIT,
-                () -> on(engine, "docker logs holdfast 2>&1").contains("Entering MASTER"));
+        waitFor("the new agent")
+                .until(() -> on(engine, "docker logs holdfast 2>&1").contains("Entering MASTER"));
         old.link().restore();
 
-        lab.awaitSoleOwner(old, VIP, Await.LIMIT);
+        lab.awaitSoleOwner(old, VIP, Polling.LIMIT);
         assertThat(on(engine, "docker logs holdfast 2>&1")).doesNotContain("error: ");
     }
 
@@ -116,7 +114,7 @@ class HandMadeContainerTest {
 
         on(engine, "echo HOLDFAST_POLICY=manual >>holdfast.env; " + ContainerImage.readmeLine(engine));
 
-        Await.untilEqual("the policy", Await.LIMIT, () -> holdfast(engine, "get policy"), "manual");
+        waitFor("the policy").until(() -> holdfast(engine, "get policy"), equalTo("manual"));
     }
 
     @Test
@@ -125,7 +123,7 @@ class HandMadeContainerTest {
         String flags = " --privileged --network host -v $PWD/etc:/etc/holdfast holdfast ";
         on(engine, "docker run --rm" + flags + "init --yes --vip " + VIP);
         on(engine, "docker run -d --name holdfast" + flags);
-        lab.awaitSoleOwner(engine.host(), VIP, Await.LIMIT);
+        lab.awaitSoleOwner(engine.host(), VIP, Polling.LIMIT);
 
         String warning = "Holdfast on a cannot recover the Swarm";
         awaitDoctor(engine, warning);
@@ -144,7 +142,7 @@ class HandMadeContainerTest {
         Dockerd a = engines.getFirst();
         Dockerd b = engines.getLast();
         on(a, ContainerImage.readmeLine(a).replace("always", "unless-stopped"));
-        lab.awaitSoleOwner(a.host(), VIP, Await.LIMIT);
+        lab.awaitSoleOwner(a.host(), VIP, Polling.LIMIT);
 
         String line = ContainerImage.readmeLine(b);
         on(b, "sed -i s/secret/mistake/ holdfast.env");
@@ -156,18 +154,13 @@ class HandMadeContainerTest {
         on(b, ContainerImage.readmeLine(b));
 
         awaitDoctor(a, "Holdfast's container on a lacks --restart always");
-        Await.until(
-                "the forecast",
-                Await.LIMIT,
-                () -> holdfast(a, "whatif --lose b")
+        waitFor("the forecast")
+                .until(() -> holdfast(a, "whatif --lose b")
                         .contains("because it cannot restart Docker there: the agent's container was not started"
                                 + " with --restart always."));
 
         on(a, "docker update --restart always holdfast");
-        Await.until(
-                "the end of the warning",
-                Await.LIMIT,
-                () -> !holdfast(a, "status").contains("container-limited"));
+        waitFor("the end of the warning").until(() -> !holdfast(a, "status").contains("container-limited"));
         assertThat(holdfast(a, "whatif --lose b")).contains(" and restarts Docker there.");
         assertThat(lab.ownersOf(VIP)).containsExactly(a.host());
 

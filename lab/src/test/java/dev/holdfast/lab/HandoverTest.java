@@ -1,7 +1,10 @@
 package dev.holdfast.lab;
 
-import static dev.holdfast.lab.Await.LIMIT;
+import static dev.holdfast.lab.Polling.LIMIT;
+import static dev.holdfast.lab.Polling.holdsFor;
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.hamcrest.Matchers.equalTo;
 
 import dev.holdfast.lab.Router.Mode;
 import java.time.Duration;
@@ -86,7 +89,7 @@ class HandoverTest {
 
         awaitAnswersOf(b, probe);
         lab.awaitSoleOwner(b, Router.VIP, LIMIT);
-        Await.holdsFor("b owns the VIP", Duration.ofSeconds(1), () -> b.holds(Router.VIP));
+        holdsFor("b owns the VIP", Duration.ofSeconds(1), () -> b.holds(Router.VIP));
         assertThat(probe.lostSince(asked)).as("lost probes").isLessThanOrEqualTo(LOST);
         switch (trigger) {
             case TERM -> assertThat(master.process().awaitExit(LIMIT)).isZero();
@@ -95,7 +98,7 @@ class HandoverTest {
                 master.process().awaitLine("Entering BACKUP STATE: handed over on request", LIMIT);
                 master.awaitVrrpState(Router.INSTANCE, "BACKUP", LIMIT);
                 // Longer than a preemption takes.
-                Await.holdsFor(
+                holdsFor(
                         "a does not preempt",
                         Duration.ofMillis(4L * Router.tolerant(mode, HIGH).intervalMillis() + 500),
                         () -> master.vrrpState(Router.INSTANCE).equals("BACKUP"));
@@ -139,7 +142,7 @@ class HandoverTest {
         assertThat(a.holds(Router.VIP)).isTrue();
         master.process().signal("KILL");
 
-        Await.until("the kernel to remove the VIP", LIMIT, () -> !a.holds(Router.VIP));
+        waitFor("the kernel to remove the VIP").until(() -> !a.holds(Router.VIP));
     }
 
     @Test
@@ -159,7 +162,6 @@ class HandoverTest {
     }
 
     private static void awaitAnswersOf(Host host, Probe probe) {
-        Await.until(
-                "answers from " + host, LIMIT, () -> probe.currentResponder().equals(Optional.of(host.name())));
+        waitFor("answers from " + host).until(() -> probe.currentResponder(), equalTo(Optional.of(host.name())));
     }
 }

@@ -1,7 +1,10 @@
 package dev.holdfast.lab;
 
-import static dev.holdfast.lab.Await.LIMIT;
+import static dev.holdfast.lab.Polling.LIMIT;
+import static dev.holdfast.lab.Polling.holdsFor;
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.hamcrest.Matchers.equalTo;
 
 import java.time.Duration;
 import java.util.List;
@@ -55,12 +58,12 @@ class HealingTest {
         lab.awaitSoleOwner(a, Router.VIP, LIMIT);
         agentA.awaitSwarmState("HAS_LEADER", LIMIT);
         agentB.awaitSwarmState("HAS_LEADER", LIMIT);
-        Await.until("a to lead", LIMIT, () -> Swarm.leads(engineA));
+        waitFor("a to lead").until(() -> Swarm.leads(engineA));
         List<String> callsOfA = engineA.mutatingCalls();
         List<String> callsOfB = engineB.mutatingCalls();
 
         a.link().cut();
-        Await.until("b to own the VIP", LIMIT, () -> b.holds(Router.VIP));
+        waitFor("b to own the VIP").until(() -> b.holds(Router.VIP));
         agentB.awaitSwarmState("NO_LEADER", LIMIT);
         agentB.awaitRefusal("advertise-address-not-local", LIMIT);
         assertThat(engineB.mutatingCalls()).isEqualTo(callsOfB);
@@ -70,12 +73,12 @@ class HealingTest {
 
         agentB.reload(SwarmStatesTest.config(b, 100, engineB.url(), engineB.restartSetting()));
         agentB.process().awaitLine("quorum recovered", LIMIT);
-        Await.until("b to lead a Swarm that works", LIMIT, () -> Swarm.leads(engineB));
+        waitFor("b to lead a Swarm that works").until(() -> Swarm.leads(engineB));
         agentB.awaitSwarmState("HAS_LEADER", LIMIT);
-        Await.untilEqual("b's secrets", LIMIT, () -> Swarm.secrets(engineB), List.of("password"));
-        Await.untilEqual("b's services", LIMIT, () -> Swarm.services(engineB), List.of("web"));
+        waitFor("b's secrets").until(() -> Swarm.secrets(engineB), equalTo(List.of("password")));
+        waitFor("b's services").until(() -> Swarm.services(engineB), equalTo(List.of("web")));
         // The agent reports the leader at once, but only counts the forced recovery after checking the network.
-        Await.untilEqual("force calls the agent counted", LIMIT, agentB::forceCalls, 1L);
+        waitFor("force calls the agent counted").until(agentB::forceCalls, equalTo(1L));
         assertThat(engineB.forceCalls()).as("force calls the engine received").isOne();
 
         assertThat(engineA.mutatingCalls()).isEqualTo(callsOfA);
@@ -87,10 +90,8 @@ class HealingTest {
         // agent would force a second time.
         a.link().restore();
         lab.awaitSoleOwner(a, Router.VIP, LIMIT);
-        Await.until(
-                "a to be a reachable manager again",
-                LIMIT,
-                () -> Swarm.nodes(engineB).stream()
+        waitFor("a to be a reachable manager again")
+                .until(() -> Swarm.nodes(engineB).stream()
                                 .filter(Swarm.Node::reachableManager)
                                 .count()
                         == 2);
@@ -99,26 +100,22 @@ class HealingTest {
                 .as("total force calls")
                 .isOne();
         assertThat(engineA.mutatingCalls()).isEqualTo(callsOfA);
-        Await.untilEqual("a's services", LIMIT, () -> Swarm.services(engineA), List.of("web"));
+        waitFor("a's services").until(() -> Swarm.services(engineA), equalTo(List.of("web")));
         // A container on each host must resolve both tasks by name, and reach them.
         String reachesBoth = """
         set -- $(nslookup -type=a web. | busybox awk '/^Name/ { found = 1 } found && /^Address/ { print $NF }')
         [ $# = 2 ] && ping -c 1 -W 2 "$1" && ping -c 1 -W 2 "$2"
         """;
         for (Dockerd engine : List.of(engineA, engineB)) {
-            Await.until(
-                    "both tasks to answer",
-                    LIMIT,
-                    () -> engine.docker("ps", "--quiet", "--filter", "name=web")
+            waitFor("both tasks to answer")
+                    .until(() -> engine.docker("ps", "--quiet", "--filter", "name=web")
                             .lines()
                             .anyMatch(id -> engine.dockerSucceeds("exec", id, "sh", "-c", reachesBoth)));
         }
 
         // The returning host's history must include what the other host did.
-        Await.until(
-                "the history on a",
-                LIMIT,
-                () -> Stream.of("host-lost", "b forced a new cluster", "a is reachable again")
+        waitFor("the history on a")
+                .until(() -> Stream.of("host-lost", "b forced a new cluster", "a is reachable again")
                         .allMatch(agentA.tryCommand("history").out()::contains));
     }
 
@@ -146,10 +143,8 @@ class HealingTest {
                 "node",
                 "promote",
                 third.get("/info").path("Swarm").path("NodeID").asText());
-        Await.until(
-                "three managers",
-                LIMIT,
-                () -> Swarm.nodes(first).stream()
+        waitFor("three managers")
+                .until(() -> Swarm.nodes(first).stream()
                                 .filter(Swarm.Node::reachableManager)
                                 .count()
                         == 3);
@@ -162,12 +157,12 @@ class HealingTest {
         List<List<String>> calls = engines.stream().map(Dockerd::mutatingCalls).toList();
 
         hosts.get(0).link().cut();
-        Await.until("b to own the VIP", LIMIT, () -> hosts.get(1).holds(Router.VIP));
+        waitFor("b to own the VIP").until(() -> hosts.get(1).holds(Router.VIP));
         Dockerd second = engines.get(1);
-        Await.until("b or c to lead", LIMIT, () -> Swarm.leads(second) || Swarm.leads(third));
+        waitFor("b or c to lead").until(() -> Swarm.leads(second) || Swarm.leads(third));
         agentB.awaitSwarmState("HAS_LEADER", LIMIT);
         // Wait for twice the recovery delay, so that any agent that was going to force would have done so.
-        Await.holdsFor(
+        holdsFor(
                 "two managers with a leader, and no force",
                 Duration.ofSeconds(10),
                 () -> engines.stream().allMatch(engine -> engine.forceCalls() == 0)
@@ -175,9 +170,9 @@ class HealingTest {
         assertThat(engines.stream().map(Dockerd::mutatingCalls).toList())
                 .as("no engine was told to change anything")
                 .isEqualTo(calls);
-        Await.untilEqual("managers that b reaches", LIMIT, () -> SwarmCluster.reachableManagers(second), 2);
+        waitFor("managers that b reaches").until(() -> SwarmCluster.reachableManagers(second), equalTo(2));
         Swarm.createService(second, "still-works", 1);
-        Await.untilEqual("c's services", LIMIT, () -> Swarm.services(third), List.of("still-works"));
+        waitFor("c's services").until(() -> Swarm.services(third), equalTo(List.of("still-works")));
     }
 
     @Test
@@ -192,15 +187,13 @@ class HealingTest {
         agent(engines.getFirst(), 150, "");
         agent(left, 100, "");
         lab.awaitSoleOwner(engines.getLast().host(), Router.VIP, LIMIT);
-        Await.until(
-                "the forecast",
-                LIMIT,
-                () -> worker.tryCommand("whatif", "--lose", "a").out().contains("b forces a new cluster"));
+        waitFor("the forecast")
+                .until(() -> worker.tryCommand("whatif", "--lose", "a").out().contains("b forces a new cluster"));
         assertThat(worker.command("whatif", "--lose", "a,gateway"))
                 .contains("b does not recover the quorum", "witness-unreachable");
 
         engines.getFirst().host().link().cut();
-        Await.until("b to lead", LIMIT, () -> Swarm.leads(left));
+        waitFor("b to lead").until(() -> Swarm.leads(left));
         assertThat(engines.stream().map(Dockerd::forceCalls).map(Number::intValue))
                 .containsExactly(0, 1, 0);
         assertThat(engines.getLast().host().holds(Router.VIP)).isTrue();

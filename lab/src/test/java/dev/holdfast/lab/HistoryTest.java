@@ -1,6 +1,8 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.hamcrest.Matchers.equalTo;
 
 import java.time.Duration;
 import java.util.Collections;
@@ -26,18 +28,18 @@ class HistoryTest {
     }
 
     private static void awaitLines(AgentProcess agent, String line, int times) {
-        Await.untilEqual(line + " on " + agent.host(), SOON, () -> Collections.frequency(lines(agent), line), times);
+        waitFor(line + " on " + agent.host(), SOON)
+                .until(() -> Collections.frequency(lines(agent), line), equalTo(times));
     }
 
     private static void awaitSameHistory(List<AgentProcess> agents) {
-        Await.untilEqual(
-                "the number of distinct histories",
-                SOON,
-                () -> agents.stream()
-                        .map(agent -> agent.cluster().path("history"))
-                        .distinct()
-                        .count(),
-                1L);
+        waitFor("the number of distinct histories", SOON)
+                .until(
+                        () -> agents.stream()
+                                .map(agent -> agent.cluster().path("history"))
+                                .distinct()
+                                .count(),
+                        equalTo(1L));
     }
 
     @Test

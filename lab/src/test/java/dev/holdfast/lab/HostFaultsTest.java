@@ -1,6 +1,7 @@
 package dev.holdfast.lab;
 
-import static dev.holdfast.lab.Await.LIMIT;
+import static dev.holdfast.lab.Polling.LIMIT;
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.lab.Router.Mode;
@@ -91,10 +92,8 @@ class HostFaultsTest {
             }
         }
         // Packets with an unknown virtual router ID belong to no instance, and are counted separately.
-        Await.until(
-                "rejections to be counted",
-                LIMIT,
-                () -> agent.metric("holdfast_vrrp_rejected_total")
+        waitFor("rejections to be counted")
+                .until(() -> agent.metric("holdfast_vrrp_rejected_total")
                                 + agent.metric("holdfast_vrrp_unmatched_packets_total")
                         >= packets * 0.95);
         for (String reason : List.of("ttl", "version", "type", "length")) {

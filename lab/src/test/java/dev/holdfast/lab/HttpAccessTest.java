@@ -1,5 +1,6 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.lab.Router.Mode;
@@ -60,10 +61,8 @@ class HttpAccessTest {
                 .isEqualTo(2 * PATHS.size());
 
         agent.reload(config + "holdfast.http.allowed-networks = [198.51.100.2, \"2001:db8:3::/64\"]\n");
-        Await.until(
-                "the server to allow the networks",
-                Await.LIMIT,
-                () -> client.succeeds("curl", "-sf", "--noproxy", "*", "http://198.51.100.1:9651/metrics"));
+        waitFor("the server to allow the networks")
+                .until(() -> client.succeeds("curl", "-sf", "--noproxy", "*", "http://198.51.100.1:9651/metrics"));
         assertThat(get(client, "2001:db8:3::2", "[2001:db8:1::1]", "/")).startsWith("HTTP/1.1 200");
     }
 }

@@ -1,7 +1,7 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -54,7 +54,7 @@ class ImageTest {
                 .redirectInput(new File("/dev/null"))
                 .start();
         try {
-            assertThat(watchdog.waitFor(Await.LIMIT)).isTrue();
+            assertThat(watchdog.waitFor(Polling.LIMIT)).isTrue();
             assertThat(watchdog.exitValue()).isZero();
             assertThat(watchdog.getInputStream().readAllBytes()).containsExactly(0);
         } finally {
@@ -117,7 +117,7 @@ class ImageTest {
                             VERSION.matcher(file.getFileName().toString()).replaceFirst("")))
                     .forEach(jar -> jdeps.add(jar.toString()));
         }
-        List<String> used = Command.run(Await.LIMIT, jdeps)
+        List<String> used = Command.run(Polling.LIMIT, jdeps)
                 .orThrow()
                 .out()
                 .lines()
@@ -182,7 +182,7 @@ class ImageTest {
                     Router.of(Router.Mode.V3_FAST, 200).holdfast(host),
                     new AgentProcess.LaunchOptions(
                             List.of(), List.of("HOLDFAST_JAVA_OPTS=-Dlogback.configurationFile=" + xml)));
-            await().atMost(Await.LIMIT)
+            waitFor("the custom log")
                     .untilAsserted(() -> assertThat(log).content().contains("mine: (VI_1) Entering MASTER STATE"));
         }
     }
@@ -199,7 +199,7 @@ class ImageTest {
                     new AgentProcess.LaunchOptions(
                             List.of(), List.of("HOLDFAST_JAVA_OPTS=-Xlog:class+load=info:file=" + loaded)));
             // Poll the state file instead of the metrics, whose classes the training run does not load.
-            Await.until("MASTER", Await.LIMIT, () -> agent.stateFile().contains("VI_1 MASTER"));
+            waitFor("MASTER").until(() -> agent.stateFile().contains("VI_1 MASTER"));
             agent.close();
             // Ignore the hidden classes of lambdas and switches, which have a slash in their name, because the JVM may
             // generate them again.

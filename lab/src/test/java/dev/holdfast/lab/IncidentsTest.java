@@ -1,6 +1,9 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Polling.holdsFor;
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.hamcrest.Matchers.equalTo;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.holdfast.lab.AlertReceiver.Message;
@@ -119,10 +122,8 @@ class IncidentsTest {
         // Holdfast only recovers at once if a service is lost together with the hosts.
         Swarm.setAvailability(survivor, "m3", "pause");
         Swarm.createService(survivor, "app", 1);
-        Await.until(
-                "the service to run",
-                LIMIT,
-                () -> survivor.docker("service", "ps", "app", "--format={{.CurrentState}}")
+        waitFor("the service to run", LIMIT)
+                .until(() -> survivor.docker("service", "ps", "app", "--format={{.CurrentState}}")
                         .contains("Running"));
         Swarm.setAvailability(survivor, "m3", "active");
         assertQuiet(Duration.ofSeconds(15));
@@ -130,7 +131,7 @@ class IncidentsTest {
         lost.forEach(engine -> engine.host().link().cut());
         agents.subList(0, 2).forEach(agent -> agent.process().kill());
         lost.forEach(Dockerd::kill);
-        Await.until("the message about the repair", LIMIT, () -> messages.size() >= 2);
+        waitFor("the message about the repair", LIMIT).until(() -> messages.size() >= 2);
         System.out.println(agents.getLast().command("status"));
         lost.forEach(engine -> engine.host().link().restore());
         lost.forEach(engine -> engine.relaunch(lab));
@@ -178,7 +179,7 @@ class IncidentsTest {
         awaitSetUp();
         assertQuiet(Duration.ofSeconds(15));
         agents.getFirst().command("address", "allow", Examples.ADDRESS);
-        Await.holdsFor(
+        holdsFor(
                 "a new service VIP is not reported as an error",
                 Duration.ofSeconds(5),
                 () -> agents.getFirst().tryCommand("status", "--check").ok());
@@ -217,7 +218,7 @@ class IncidentsTest {
         try (ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor()) {
             var _ = timer.scheduleAtFixedRate(
                     () -> senders.get(sent.getAndIncrement() % senders.size()).run(), 0, 250, TimeUnit.MILLISECONDS);
-            Await.until("four minutes of advertisements", LIMIT, () -> sent.get() >= 4 * 240);
+            waitFor("four minutes of advertisements", LIMIT).until(() -> sent.get() >= 4 * 240);
         }
 
         assertThat(messages).hasSize(1);
@@ -242,8 +243,8 @@ class IncidentsTest {
 
     private void awaitHealthy() {
 
-        agents.forEach(agent -> Await.untilEqual(
-                "the problems", OUTAGE, () -> agent.cluster().path("problems").toString(), "[]"));
+        agents.forEach(agent -> waitFor("the problems", OUTAGE)
+                .until(() -> agent.cluster().path("problems").toString(), equalTo("[]")));
     }
 
     /** Waits for a healthy cluster, and discards the notices of its joins. */
@@ -251,23 +252,20 @@ class IncidentsTest {
         awaitHealthy();
         agents.stream()
                 .skip(1)
-                .forEach(agent -> Await.until(
-                        "the notice of a join",
-                        LIMIT,
-                        () -> messages.toString().contains(agent.host().name() + " has joined")));
+                .forEach(agent -> waitFor("the notice of a join", LIMIT)
+                        .until(() -> messages.toString().contains(agent.host().name() + " has joined")));
         assertThat(messages).allMatch(message -> message.title().endsWith("has joined the cluster"));
         messages.clear();
     }
 
     private void awaitMessages(int count) {
-        Await.until(count + " messages", LIMIT, () -> messages.size() >= count);
+        waitFor(count + " messages", LIMIT).until(() -> messages.size() >= count);
     }
 
     private void awaitResolved() {
-        Await.until(
-                "the last message",
-                LIMIT,
-                () -> messages.stream().anyMatch(message -> message.title().startsWith(RESOLVED)));
+        waitFor("the last message", LIMIT)
+                .until(() ->
+                        messages.stream().anyMatch(message -> message.title().startsWith(RESOLVED)));
         assertQuiet(QUIET);
         System.out.println(history());
         assertThat(agents.getFirst().cluster().path("problems")).isEmpty();
@@ -275,7 +273,7 @@ class IncidentsTest {
 
     private void assertQuiet(Duration time) {
         int count = messages.size();
-        Await.holdsFor("no further message", time, () -> messages.size() == count);
+        holdsFor("no further message", time, () -> messages.size() == count);
     }
 
     private String history() {

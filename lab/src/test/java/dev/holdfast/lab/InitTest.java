@@ -1,7 +1,9 @@
 package dev.holdfast.lab;
 
-import static dev.holdfast.lab.Await.LIMIT;
+import static dev.holdfast.lab.Polling.LIMIT;
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.hamcrest.Matchers.equalTo;
 
 import dev.holdfast.lab.Router.Mode;
 import java.nio.file.Path;
@@ -45,10 +47,8 @@ class InitTest {
         AgentProcess.start(a, a.read(FILE));
         lab.awaitSoleOwner(a, Router.VIP, LIMIT);
         // init recognizes an agent by this port, which opens late on a busy machine.
-        Await.until(
-                "the agents' port",
-                LIMIT,
-                () -> a.run("ss", "-Hltn", "sport = :9652").out().contains("9652"));
+        waitFor("the agents' port")
+                .until(() -> a.run("ss", "-Hltn", "sport = :9652").out().contains("9652"));
 
         assertRefused(init(b, Router.VIP), "sudo holdfast join " + Router.VIP);
         assertThat(b.read(FILE)).isEmpty();
@@ -82,10 +82,8 @@ class InitTest {
     void cannotDetermineOwnerWithoutLink(Lab lab) {
         Host a = lab.host("a");
         a.link().unplug();
-        Await.until(
-                "a to lose its link",
-                LIMIT,
-                () -> a.exec("ip", "link", "show", "eth0").contains("NO-CARRIER"));
+        waitFor("a to lose its link")
+                .until(() -> a.exec("ip", "link", "show", "eth0").contains("NO-CARRIER"));
         assertRefused(init(a, Router.VIP), "no-link");
         assertDone(init(a, Router.VIP, "--force"));
     }
@@ -108,11 +106,8 @@ class InitTest {
 
     private static void takesOverFrom(Keepalived keepalived, Host a, Host b, Lab lab) {
         AgentProcess agent = AgentProcess.start(b, b.read(FILE));
-        Await.untilEqual(
-                "the MASTER that b follows",
-                LIMIT,
-                () -> agent.status().at("/instances/0/master/address").asText(),
-                a.address());
+        waitFor("the MASTER that b follows")
+                .until(() -> agent.status().at("/instances/0/master/address").asText(), equalTo(a.address()));
         assertThat(lab.ownersOf(Router.VIP)).containsExactly(a);
         assertThat(agent.status().at("/instances/0/rejected")).isEmpty();
         keepalived.stop();
@@ -129,10 +124,8 @@ class InitTest {
         // Add a second network that the Swarm does not use.
         host.exec("ip", "link", "add", "lan", "up", "type", "veth", "peer", "name", "lan-peer");
         host.exec("ip", "link", "set", "lan-peer", "up");
-        Await.until(
-                "lan to have a link",
-                LIMIT,
-                () -> host.exec("ip", "link", "show", "lan").contains("state UP"));
+        waitFor("lan to have a link")
+                .until(() -> host.exec("ip", "link", "show", "lan").contains("state UP"));
         host.exec("ip", "addr", "add", "10.78.0.11/24", "dev", "lan");
         assertThat(host.run(
                                 "env",

@@ -1,7 +1,9 @@
 package dev.holdfast.lab;
 
-import static dev.holdfast.lab.Await.LIMIT;
+import static dev.holdfast.lab.Polling.LIMIT;
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.hamcrest.Matchers.equalTo;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.sun.net.httpserver.HttpServer;
@@ -63,17 +65,16 @@ class JoinTest {
 
     private static void awaitCluster(AgentProcess... agents) {
         for (AgentProcess agent : agents) {
-            Await.untilEqual(
-                    "the members, connections and rows on " + agent.host(),
-                    LIMIT,
-                    () -> {
-                        JsonNode peers = agent.status().path("peers");
-                        return List.of(
-                                peers.path("configured").asInt(),
-                                peers.path("connected").asInt(),
-                                peers.path("agents").size());
-                    },
-                    List.of(agents.length, agents.length - 1, agents.length - 1));
+            waitFor("the members, connections and rows on " + agent.host())
+                    .until(
+                            () -> {
+                                JsonNode peers = agent.status().path("peers");
+                                return List.of(
+                                        peers.path("configured").asInt(),
+                                        peers.path("connected").asInt(),
+                                        peers.path("agents").size());
+                            },
+                            equalTo(List.of(agents.length, agents.length - 1, agents.length - 1)));
         }
     }
 
@@ -87,7 +88,7 @@ class JoinTest {
         for (int i = 0; i < agents.length; i++) {
             AgentProcess agent = agents[i];
             double enough = before[i] + 4;
-            Await.until("advertisements on " + agent.host(), LIMIT, () -> agent.metric(received) >= enough);
+            waitFor("advertisements on " + agent.host()).until(() -> agent.metric(received) >= enough);
             assertThat(agent.log()).doesNotContain("Entering MASTER");
         }
     }
@@ -95,10 +96,8 @@ class JoinTest {
     private static void assertStrangerLoses(AgentProcess master, Mode mode, Lab lab) {
         Host stranger = lab.host("x");
         AgentProcess rival = AgentProcess.start(stranger, Router.of(mode, 255).holdfast(stranger, "", ""));
-        Await.until(
-                "the stranger's advertisements",
-                LIMIT,
-                () -> master.metric("holdfast_vrrp_rejected_total", "reason", "hmac_missing") >= 3);
+        waitFor("the stranger's advertisements")
+                .until(() -> master.metric("holdfast_vrrp_rejected_total", "reason", "hmac_missing") >= 3);
         assertThat(master.log().substring(master.log().indexOf("Entering MASTER")))
                 .doesNotContain("Entering BACKUP");
         assertThat(master.host().holds(Router.VIP)).isTrue();
@@ -172,7 +171,7 @@ class JoinTest {
         awaitMessage(messages, "/hush-new", "policy is now observe");
 
         c.restart();
-        Await.untilEqual("the policy on c", LIMIT, () -> c.command("get", "policy"), "observe\n");
+        waitFor("the policy on c").until(() -> c.command("get", "policy"), equalTo("observe\n"));
         assertThat(c.command("get", "alerts")).contains("/hush-new");
         c.command("alerts", "test");
         awaitMessage(messages, "/hush-new", "Notifications from c");
@@ -247,7 +246,7 @@ class JoinTest {
         assertAlwaysBackup(b);
         assertThat(b.command("get", "policy")).isEqualTo("observe\n");
         b.command("set", "policy", "guarded");
-        Await.untilEqual("the policy on a", LIMIT, () -> a.command("get", "policy"), "guarded\n");
+        waitFor("the policy on a").until(() -> a.command("get", "policy"), equalTo("guarded\n"));
     }
 
     private static String tokenWithAnotherKeyId(String old) {
@@ -276,10 +275,8 @@ class JoinTest {
     }
 
     private static void awaitMessage(List<String> messages, String path, String text) {
-        Await.until(
-                text + " at " + path,
-                LIMIT,
-                () -> messages.stream().anyMatch(each -> each.startsWith(path) && each.contains(text)));
+        waitFor(text + " at " + path)
+                .until(() -> messages.stream().anyMatch(each -> each.startsWith(path) && each.contains(text)));
     }
 
     @Test
@@ -299,7 +296,7 @@ class JoinTest {
 
         b.process().kill();
         AgentProcess cloneOfB = startClone(b, lab.host("e"));
-        Await.until("b to be known at its new address", LIMIT, () -> {
+        waitFor("b to be known at its new address").until(() -> {
             JsonNode status = c.status();
             assertThat(status.toString()).doesNotContain("duplicate-name");
             return status.at("/peers/connected").asInt() == 2
@@ -332,15 +329,14 @@ class JoinTest {
 
     private static void awaitProblems(List<String> texts, AgentProcess... agents) {
         for (AgentProcess agent : agents) {
-            Await.untilEqual(
-                    "the problems on " + agent.host(),
-                    LIMIT,
-                    () -> agent.cluster()
-                            .path("problems")
-                            .valueStream()
-                            .map(problem -> problem.path("title").asText())
-                            .toList(),
-                    texts);
+            waitFor("the problems on " + agent.host())
+                    .until(
+                            () -> agent.cluster()
+                                    .path("problems")
+                                    .valueStream()
+                                    .map(problem -> problem.path("title").asText())
+                                    .toList(),
+                            equalTo(texts));
         }
     }
 
@@ -360,7 +356,7 @@ class JoinTest {
                         .strip())
                 .isEqualTo(
                         "warning: the state directory is not writable, so this change will be lost when Holdfast restarts");
-        Await.until("the VIP to be removed", LIMIT, () -> !host.holds(Router.VIP));
+        waitFor("the VIP to be removed").until(() -> !host.holds(Router.VIP));
 
         assertThat(agent.tryCommand("maintenance", "off").orThrow().err()).isEmpty();
         lab.awaitSoleOwner(host, Router.VIP, LIMIT);
@@ -405,20 +401,15 @@ class JoinTest {
         // A forgotten host that comes back must become a member again.
         a.restart();
         awaitCluster(a, b, c);
-        Await.until("one owner", LIMIT, () -> lab.ownersOf(Router.VIP).size() == 1);
+        waitFor("one owner").until(() -> lab.ownersOf(Router.VIP).size() == 1);
 
         // The priorities in the first host's configuration still list both "c" and "never".
         c.terminate();
         a.command("forget", "never");
-        Await.until(
-                "c to be forgotten",
-                LIMIT,
-                () -> b.tryCommand("forget", third.address()).exit() == 0);
-        Await.untilEqual(
-                "the hosts in a's status",
-                LIMIT,
-                () -> a.cluster().path("agents").size(),
-                2);
+        waitFor("c to be forgotten")
+                .until(() -> b.tryCommand("forget", third.address()).exit() == 0);
+        waitFor("the hosts in a's status")
+                .until(() -> a.cluster().path("agents").size(), equalTo(2));
     }
 
     @ParameterizedTest
@@ -441,10 +432,7 @@ class JoinTest {
         holdfast(second, "init --node b --nodes b=90 --vip " + Router.VIP).orThrow();
         AgentProcess a = init(lab.host("a"), "--node a", lab);
         AgentProcess b = start(second);
-        Await.until(
-                "the advice",
-                LIMIT,
-                () -> b.status().path("problems").toString().contains("holdfast join"));
+        waitFor("the advice").until(() -> b.status().path("problems").toString().contains("holdfast join"));
         join(second, a.host().address(), a.command("token")).orThrow();
         awaitCluster(a, b);
         lab.awaitSoleOwner(a.host(), Router.VIP, LIMIT);
@@ -478,10 +466,8 @@ class JoinTest {
         assertThat(a.tryCommand("sign").exit()).isOne();
         a.command("sign", "--yes");
         for (AgentProcess agent : List.of(a, b, c)) {
-            Await.until(
-                    "signed advertisements",
-                    LIMIT,
-                    () -> !agent.status().toString().contains("advertisements-unsigned"));
+            waitFor("signed advertisements")
+                    .until(() -> !agent.status().toString().contains("advertisements-unsigned"));
         }
         assertAlwaysBackup(b, c);
         assertThat(a.log()).containsOnlyOnce("Entering MASTER");
@@ -501,11 +487,10 @@ class JoinTest {
         AgentProcess a = AgentProcess.start(first, imported(first, 150));
         AgentProcess b = AgentProcess.start(second, imported(second, 100));
         String token = a.command("token");
-        Await.until(
-                "the join", LIMIT, () -> join(second, first.address(), token).exit() == 0);
+        waitFor("the join").until(() -> join(second, first.address(), token).exit() == 0);
         awaitCluster(a, b);
         a.command("sign", "--yes");
-        Await.until("signed advertisements", LIMIT, () -> !b.status().toString().contains("advertisements-unsigned"));
+        waitFor("signed advertisements").until(() -> !b.status().toString().contains("advertisements-unsigned"));
 
         a.terminate();
         lab.awaitSoleOwner(second, Router.VIP, LIMIT);

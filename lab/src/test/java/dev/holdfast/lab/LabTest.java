@@ -1,7 +1,9 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.hamcrest.Matchers.equalTo;
+import static org.hamcrest.Matchers.notNullValue;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -16,7 +18,7 @@ import org.junit.jupiter.api.Test;
 @EndToEnd
 class LabTest {
     private static final String VIP = "10.77.0.100";
-    private static final Duration SOON = Await.LIMIT;
+    private static final Duration SOON = Polling.LIMIT;
 
     private static String keepalived(int priority) {
         return """
@@ -46,28 +48,26 @@ class LabTest {
         lab.awaitSoleOwner(a, VIP, SOON);
         Probe probe = new Probe(client, VIP, List.of(a, b));
         lab.closeWithLab(probe);
-        Await.until("answers from a", SOON, () -> probe.currentResponder().equals(Optional.of("a")));
+        waitFor("answers from a", SOON).until(() -> probe.currentResponder(), equalTo(Optional.of("a")));
 
         Instant beforeCut = Instant.now();
         Instant cut = a.link().cut();
         Instant taken = watch.awaitTakenBy(b, beforeCut, SOON);
         // On a busy machine, a stall of the probe itself can be the longest gap.
-        Probe.Gap gap = Await.value(
-                "answers from b",
-                SOON,
-                () -> probe.gapsSince(beforeCut).stream()
-                        .filter(each -> each.after().equals(Optional.of("b")))
-                        .findFirst()
-                        .orElse(null));
+        Probe.Gap gap = waitFor("answers from b", SOON)
+                .until(
+                        () -> probe.gapsSince(beforeCut).stream()
+                                .filter(each -> each.after().equals(Optional.of("b")))
+                                .findFirst()
+                                .orElse(null),
+                        notNullValue());
         Instant answered = Instant.now();
         assertThat(client.neighbor(VIP)).contains(b.mac());
         assertThat(lab.ownersOf(VIP)).containsExactly(a, b);
 
         // The failover time depends on the machine, but all instruments must agree with each other.
-        Instant announced = Await.value(
-                "b to announce the VIP",
-                SOON,
-                () -> firstArp(sniffer, b, beforeCut).orElse(null));
+        Instant announced = waitFor("b to announce the VIP", SOON)
+                .until(() -> firstArp(sniffer, b, beforeCut).orElse(null), notNullValue());
         Instant lastAdvertisement = sniffer.lastAdvertisementOf(a).orElseThrow().at();
         assertThat(Duration.between(lastAdvertisement, taken))
                 .as("Master_Down_Interval: three intervals and a skew")
@@ -82,15 +82,15 @@ class LabTest {
         Instant restored = a.link().restore();
         lab.awaitSoleOwner(a, VIP, SOON);
         Duration overlap = watch.longestOverlapSince(restored);
-        Instant heard = Await.value(
-                "an advertisement from a after the repair",
-                SOON,
-                () -> sniffer.advertisements().stream()
-                        .filter(advertisement -> advertisement.source().equals(a.address())
-                                && advertisement.at().isAfter(restored))
-                        .map(Sniffer.Advertisement::at)
-                        .findFirst()
-                        .orElse(null));
+        Instant heard = waitFor("an advertisement from a after the repair", SOON)
+                .until(
+                        () -> sniffer.advertisements().stream()
+                                .filter(advertisement -> advertisement.source().equals(a.address())
+                                        && advertisement.at().isAfter(restored))
+                                .map(Sniffer.Advertisement::at)
+                                .findFirst()
+                                .orElse(null),
+                        notNullValue());
         assertThat(overlap)
                 .as("b owns the VIP until it hears a")
                 .isGreaterThanOrEqualTo(Duration.between(restored, heard));
@@ -151,12 +151,5 @@ class LabTest {
         assertThat(a.exec("ip", "link", "show", "eth0")).contains("NO-CARRIER");
         a.link().plug();
         assertThat(a.succeeds("ping", "-c3", "-W1", b.address())).isTrue();
-    }
-
-    @Test
-    void namesAwaitedConditionOnTimeout() {
-        assertThatThrownBy(() -> Await.until("the end of time", Duration.ofMillis(20), () -> false))
-                .isInstanceOf(LabException.class)
-                .hasMessageContaining("timed out after 20 ms waiting for the end of time");
     }
 }

@@ -1,6 +1,9 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Polling.holdsFor;
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.hamcrest.Matchers.equalTo;
 
 import dev.holdfast.lab.MockSwarm.Size;
 import java.time.Duration;
@@ -26,17 +29,16 @@ class LargeSwarmSoakTest {
         MockSwarm swarm = new MockSwarm(hosts, SMALL);
         List<AgentProcess> agents =
                 hosts.stream().map(host -> start(host, swarm, lab)).toList();
-        lab.awaitSoleOwner(hosts.getFirst(), AgentCluster.VIP, Await.LIMIT);
+        lab.awaitSoleOwner(hosts.getFirst(), AgentCluster.VIP, Polling.LIMIT);
         agents.forEach(agent -> awaitServices(agent, SMALL.services()));
         VipWatch vip = lab.watch(AgentCluster.VIP);
 
         swarm.resize(new Size(20_000, 1, 1));
 
-        agents.forEach(agent -> Await.until(
-                "the finding on " + agent.host(),
-                Await.LIMIT,
-                () -> agent.status().path("problems").findValuesAsText("code").contains(TOO_LARGE)));
-        Await.holdsFor(
+        agents.forEach(agent -> waitFor("the finding on " + agent.host())
+                .until(() ->
+                        agent.status().path("problems").findValuesAsText("code").contains(TOO_LARGE)));
+        holdsFor(
                 "all agents to keep running",
                 Duration.ofMinutes(5),
                 () -> agents.stream().allMatch(agent -> agent.process().isAlive()));
@@ -52,10 +54,7 @@ class LargeSwarmSoakTest {
         swarm.resize(SMALL);
 
         agents.forEach(agent -> awaitServices(agent, SMALL.services()));
-        Await.until(
-                "the finding to end",
-                Await.LIMIT,
-                () -> !agents.getFirst().problems().contains(TOO_LARGE));
+        waitFor("the finding to end").until(() -> !agents.getFirst().problems().contains(TOO_LARGE));
     }
 
     @Test
@@ -71,8 +70,8 @@ class LargeSwarmSoakTest {
 
         // A third of the services go down with their host, and need a pin.
         swarm.setReadyHosts(2);
-        Await.until("a pin", Await.LIMIT, () -> agent.log().contains("customer-1001_database"));
-        Await.until("the lost node", Await.LIMIT, () -> agent.problems().contains("node-down"));
+        waitFor("a pin").until(() -> agent.log().contains("customer-1001_database"));
+        waitFor("the lost node").until(() -> agent.problems().contains("node-down"));
         awaitOutput(agent, "customer-2_database is not running", "status");
         assertThat(agent.cluster().at("/agents/0/status").toString())
                 .as("a report that peers accept")
@@ -83,30 +82,26 @@ class LargeSwarmSoakTest {
         assertThat(agent.terminate()).isZero();
         agent.restart();
         awaitServices(agent, AT_LIMIT.services());
-        Await.until(
-                "a forced recovery",
-                Await.LIMIT.multipliedBy(2),
-                () -> swarm.changes().contains("POST /swarm/init"));
+        waitFor("a forced recovery", Polling.LIMIT.multipliedBy(2))
+                .until(() -> swarm.changes().contains("POST /swarm/init"));
         assertThat(agent.process().isAlive()).isTrue();
     }
 
     /** Repeats the command, because it may time out on a machine that is busy with other tests. */
     private static void awaitOutput(AgentProcess agent, String expected, String... command) {
-        Await.until(
-                expected + " in the output of " + command[0],
-                Await.LIMIT,
-                () -> agent.tryCommand(command).out().contains(expected));
+        waitFor(expected + " in the output of " + command[0])
+                .until(() -> agent.tryCommand(command).out().contains(expected));
     }
 
     private static void awaitServices(AgentProcess agent, int count) {
-        Await.untilEqual(
-                "the services that " + agent.host() + " knows",
-                Await.LIMIT,
-                () -> {
-                    var list = agent.status().path("serviceList");
-                    return list.path("services").size() + list.path("omitted").asInt();
-                },
-                count);
+        waitFor("the services that " + agent.host() + " knows")
+                .until(
+                        () -> {
+                            var list = agent.status().path("serviceList");
+                            return list.path("services").size()
+                                    + list.path("omitted").asInt();
+                        },
+                        equalTo(count));
     }
 
     private static AgentProcess start(Host host, MockSwarm swarm, Lab lab) {

@@ -1,8 +1,11 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Polling.waitFor;
+
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import org.awaitility.core.ConditionTimeoutException;
 
 /**
  * Scenarios in which the leader fails while the other managers keep the quorum, so no agent may force a new cluster.
@@ -85,11 +88,11 @@ enum LeaderLoss implements SwarmTrial.Scenario {
 
     /** Injects the fault once, waits for a new leader, repairs the fault, and waits for all managers to return. */
     void inject(SwarmTrial trial) {
-        Dockerd leader = trial.cluster().awaitAllManagers(Await.LIMIT);
+        Dockerd leader = trial.cluster().awaitAllManagers(Polling.LIMIT);
         List<Dockerd> others = trial.managersExcept(List.of(leader));
         Instant injectedAt = Instant.now();
         fail(trial, leader);
-        SwarmCluster.awaitLeader(this == RESTARTED ? trial.managers() : others, Await.LIMIT);
+        SwarmCluster.awaitLeader(this == RESTARTED ? trial.managers() : others, Polling.LIMIT);
         trial.took("leader", injectedAt);
         createServiceDuringFault(
                 this == RESTARTED ? trial.managers() : others, "made-meanwhile-" + injectedAt.toEpochMilli());
@@ -108,12 +111,12 @@ enum LeaderLoss implements SwarmTrial.Scenario {
      * service.
      */
     private static void createServiceDuringFault(List<Dockerd> managers, String name) {
-        Await.until("a leader to accept " + name, Await.LIMIT, () -> {
-            Dockerd leader = SwarmCluster.awaitLeader(managers, Await.LIMIT);
+        waitFor("a leader to accept " + name).until(() -> {
+            Dockerd leader = SwarmCluster.awaitLeader(managers, Polling.LIMIT);
             try {
                 Swarm.createService(leader, name, 1);
                 return true;
-            } catch (LabException e) {
+            } catch (LabException | ConditionTimeoutException e) {
                 return Swarm.services(leader).contains(name);
             }
         });

@@ -1,6 +1,8 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.hamcrest.Matchers.equalTo;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.holdfast.lab.SwarmTrial.Setup;
@@ -31,13 +33,12 @@ class LoadBalancerAfterForceTest {
                     startReloadedProxy(survivor);
                     loseTheOtherManager(trial);
                     trial.agent(survivor).process().awaitLine("quorum recovered", SwarmTrial.REJOIN);
-                    Await.untilEqual(
-                            "the proxy",
-                            SwarmTrial.SOON,
-                            () -> survivor.get("/containers/proxy/json")
-                                    .at("/State/Status")
-                                    .asText(),
-                            "running");
+                    waitFor("the proxy", SwarmTrial.SOON)
+                            .until(
+                                    () -> survivor.get("/containers/proxy/json")
+                                            .at("/State/Status")
+                                            .asText(),
+                                    equalTo("running"));
                     awaitWorkerReached(trial, survivor);
                     assertThat(survivor.disruptiveActions())
                             .as("one force and one restart")
@@ -98,8 +99,8 @@ class LoadBalancerAfterForceTest {
                     trial.assertRecovered(back);
 
                     // Docker 26 may leave the survivor out of the gossip, until another agent restarts its own Docker.
-                    Await.untilEqual(
-                            "nodes that gossip", RepairsTest.REPAIR, () -> RepairsTest.gossipPeers(survivor), 4);
+                    waitFor("nodes that gossip", RepairsTest.REPAIR)
+                            .until(() -> RepairsTest.gossipPeers(survivor), equalTo(4));
                     trial.took("gossip", back);
                     trial.waitOutDelay();
                     trial.assertForces(1);
@@ -120,7 +121,7 @@ class LoadBalancerAfterForceTest {
 
                     loseTheOtherManager(trial);
                     agent.process().awaitLine("Holdfast is restarting Docker", SwarmTrial.REJOIN);
-                    Await.until("Docker to stop", SwarmTrial.SOON, () -> !survivor.dockerSucceeds("version"));
+                    waitFor("Docker to stop", SwarmTrial.SOON).until(() -> !survivor.dockerSucceeds("version"));
                     agent.close();
                     agent.restart();
                     awaitWorkerReached(trial, survivor);
@@ -144,10 +145,8 @@ class LoadBalancerAfterForceTest {
                     trial.configure(survivor, "heal.restart-docker = [\"/bin/false\"]");
                     loseTheOtherManager(trial);
                     trial.agent(survivor).process().awaitLine("[recovery-incomplete]", SwarmTrial.REJOIN);
-                    Await.until(
-                            "the status to report the overlay network",
-                            SwarmTrial.REJOIN,
-                            () -> trial.agent(survivor)
+                    waitFor("the status to report the overlay network", SwarmTrial.REJOIN)
+                            .until(() -> trial.agent(survivor)
                                     .tryCommand("status")
                                     .out()
                                     .contains("hanging since a forced recovery"));
@@ -181,7 +180,7 @@ class LoadBalancerAfterForceTest {
                     survivor.host().exec("sh", "-c", slowDown, String.valueOf(survivor.pid()));
                     agent.process().awaitLine("quorum recovered", SwarmTrial.REJOIN);
 
-                    Await.until("gossip", SwarmTrial.SOON, () -> RepairsTest.gossipPeers(survivor) > 0);
+                    waitFor("gossip", SwarmTrial.SOON).until(() -> RepairsTest.gossipPeers(survivor) > 0);
                     trial.assertForces(1);
                     trial.assertKept(survivor);
                 });
@@ -213,7 +212,7 @@ class LoadBalancerAfterForceTest {
     private static void publishPage(SwarmTrial trial) {
         Swarm.createWebService(
                 trial.manager(1), "page", List.of("--constraint", "node.role==worker", "--publish", "80:80"));
-        Await.until("the load balancer to reach the task", SwarmTrial.RAFT, () -> reachesWorker(trial.manager(1)));
+        waitFor("the load balancer to reach the task", SwarmTrial.RAFT).until(() -> reachesWorker(trial.manager(1)));
     }
 
     private static void loseTheOtherManager(SwarmTrial trial) {
@@ -225,7 +224,7 @@ class LoadBalancerAfterForceTest {
     private static void awaitWorkerReached(SwarmTrial trial, Dockerd survivor) {
         replaceTask(survivor);
         Instant start = Instant.now();
-        Await.until("the load balancer to reach the task again", SwarmTrial.RAFT, () -> reachesWorker(survivor));
+        waitFor("the load balancer to reach the task again", SwarmTrial.RAFT).until(() -> reachesWorker(survivor));
         trial.took("reached", start);
     }
 
@@ -233,7 +232,7 @@ class LoadBalancerAfterForceTest {
      * Replaces the task, because the old one could hide the fault by still having the load balancer in its ARP cache.
      */
     private static void replaceTask(Dockerd manager) {
-        Await.until("a leader", SwarmTrial.RAFT, () -> manager.dockerSucceeds("node", "ls"));
+        waitFor("a leader", SwarmTrial.RAFT).until(() -> manager.dockerSucceeds("node", "ls"));
         manager.docker("service", "update", "--quiet", "--no-resolve-image", "--force", "page");
     }
 

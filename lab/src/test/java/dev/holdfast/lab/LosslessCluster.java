@@ -1,6 +1,9 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.hamcrest.Matchers.equalTo;
+import static org.hamcrest.Matchers.notNullValue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.holdfast.lab.shop.FailoverTool;
@@ -138,17 +141,15 @@ final class LosslessCluster {
         others.forEach(other -> Swarm.setAvailability(manager, other.host().name(), "pause"));
         services.forEach(service -> deploy(manager, service));
         services.forEach(
-                service -> Await.until(service + " to run on " + home.host(), LIMIT, () -> runs(home, service)));
+                service -> waitFor(service + " to run on " + home.host(), LIMIT).until(() -> runs(home, service)));
         others.forEach(other -> Swarm.setAvailability(manager, other.host().name(), "active"));
     }
 
     /** Waits until every manager has found the volumes, which it shows by warning that the databases are not pinned. */
     void awaitDatabasesKnown() {
         for (Dockerd manager : swarm.managers()) {
-            Await.until(
-                    manager.host() + " to find the volumes",
-                    LIMIT,
-                    () -> homes.keySet().stream()
+            waitFor(manager.host() + " to find the volumes", LIMIT)
+                    .until(() -> homes.keySet().stream()
                             .allMatch(agent(manager).status().path("problems").toString()::contains));
         }
     }
@@ -163,10 +164,8 @@ final class LosslessCluster {
                 .write(service + ".yml", stackFile(service, version))
                 .toString();
         // Retry, because a deploy fails during an election, and if Holdfast updates the service at the same moment.
-        Await.until(
-                manager.host() + " to accept a deploy of " + service,
-                LIMIT,
-                () -> manager.dockerSucceeds("stack", "deploy", "--resolve-image=never", "-c", file, service));
+        waitFor(manager.host() + " to accept a deploy of " + service, LIMIT)
+                .until(() -> manager.dockerSucceeds("stack", "deploy", "--resolve-image=never", "-c", file, service));
     }
 
     /** The services use dnsrr because the lab's kernel may lack ip_vs. */
@@ -226,10 +225,8 @@ final class LosslessCluster {
     /** Leaves a database that is known to have moved out of the final checks, and removes it. */
     void removeDatabase(Dockerd manager, String database) {
         homes.remove(database);
-        Await.until(
-                database + " to be removed",
-                LIMIT,
-                () -> manager.dockerSucceeds("service", "rm", database + "_" + database));
+        waitFor(database + " to be removed", LIMIT)
+                .until(() -> manager.dockerSucceeds("service", "rm", database + "_" + database));
     }
 
     // ---- changes
@@ -258,10 +255,8 @@ final class LosslessCluster {
     private static Dockerd createSecret(List<Dockerd> side, String name) {
         Dockerd leader = SwarmCluster.awaitLeader(side, LIMIT);
         String file = leader.host().write("secret", "1234").toString();
-        Await.until(
-                leader.host() + " to accept a secret",
-                LIMIT,
-                () -> leader.dockerSucceeds("secret", "create", name, file)
+        waitFor(leader.host() + " to accept a secret", LIMIT)
+                .until(() -> leader.dockerSucceeds("secret", "create", name, file)
                         || Swarm.secrets(leader).contains(name));
         return leader;
     }
@@ -269,16 +264,22 @@ final class LosslessCluster {
     /** Asserts that this side has a leader with exactly these secrets and this release of the catalog. */
     static void assertState(List<Dockerd> side, List<String> secrets, String release) {
         record State(List<String> secrets, String environment) {}
-        State state = Await.value("a leader to list its secrets and services", LIMIT, () -> {
-            Dockerd leader = SwarmCluster.awaitLeader(side, LIMIT);
-            JsonNode listed = leader.get("/secrets");
-            JsonNode catalog = inspect(leader, CATALOG);
-            return listed.isMissingNode() || catalog.isMissingNode()
-                    ? null
-                    : new State(
-                            listed.findValuesAsText("Name").stream().sorted().toList(),
-                            catalog.at("/Spec/TaskTemplate/ContainerSpec/Env/0").asText());
-        });
+        State state = waitFor("a leader to list its secrets and services", LIMIT)
+                .until(
+                        () -> {
+                            Dockerd leader = SwarmCluster.awaitLeader(side, LIMIT);
+                            JsonNode listed = leader.get("/secrets");
+                            JsonNode catalog = inspect(leader, CATALOG);
+                            return listed.isMissingNode() || catalog.isMissingNode()
+                                    ? null
+                                    : new State(
+                                            listed.findValuesAsText("Name").stream()
+                                                    .sorted()
+                                                    .toList(),
+                                            catalog.at("/Spec/TaskTemplate/ContainerSpec/Env/0")
+                                                    .asText());
+                        },
+                        notNullValue());
         assertThat(state)
                 .as("the acknowledged changes on %s", SwarmCluster.hosts(side))
                 .isEqualTo(new State(secrets.stream().sorted().toList(), "RELEASE=" + release));
@@ -309,24 +310,21 @@ final class LosslessCluster {
 
     /** Waits until one of these hosts has completed a forced recovery, and returns it. */
     Dockerd awaitRecovery(List<Dockerd> side, Duration limit) {
-        Dockerd forced = Await.value(
-                "a forced recovery on " + SwarmCluster.hosts(side),
-                limit,
-                () -> side.stream()
-                        .filter(engine -> agent(engine)
-                                .process()
-                                .firstLine(line -> line.contains("quorum recovered"))
-                                .isPresent())
-                        .filter(engine -> engine.forceCalls() > 0)
-                        .findFirst()
-                        .orElse(null));
+        Dockerd forced = waitFor("a forced recovery on " + SwarmCluster.hosts(side), limit)
+                .until(
+                        () -> side.stream()
+                                .filter(engine -> agent(engine)
+                                        .process()
+                                        .firstLine(line -> line.contains("quorum recovered"))
+                                        .isPresent())
+                                .filter(engine -> engine.forceCalls() > 0)
+                                .findFirst()
+                                .orElse(null),
+                        notNullValue());
         List<Dockerd> managers =
                 side.stream().filter(swarm.managers()::contains).toList();
-        Await.untilEqual(
-                "the managers of the forced cluster",
-                LIMIT,
-                () -> SwarmCluster.reachableManagers(forced),
-                managers.size());
+        waitFor("the managers of the forced cluster", LIMIT)
+                .until(() -> SwarmCluster.reachableManagers(forced), equalTo(managers.size()));
         note(forced.host() + " has forced a new cluster");
         return forced;
     }
@@ -343,10 +341,8 @@ final class LosslessCluster {
     void awaitNodeState(Dockerd node, String state) {
         Predicate<Swarm.Node> matches = listed ->
                 listed.name().equals(node.host().name()) && listed.state().equals(state);
-        Await.until(
-                node.host() + " to be " + state,
-                LIMIT,
-                () -> except(List.of(node)).stream()
+        waitFor(node.host() + " to be " + state, LIMIT)
+                .until(() -> except(List.of(node)).stream()
                         .anyMatch(other -> Swarm.nodes(other).stream().anyMatch(matches)));
     }
 
@@ -366,7 +362,7 @@ final class LosslessCluster {
         note("all managers follow one leader");
         assertState(swarm.managers(), secrets, release);
         assertNoDatabaseMoved();
-        Await.untilEqual("what is left of the incident", LIMIT, this::findLeftovers, List.of());
+        waitFor("what is left of the incident", LIMIT).until(this::findLeftovers, equalTo(List.of()));
         clients.forEach(client -> client.awaitServed(LIMIT));
         // A task that moves because its pin was removed too early only starts after the restart delay.
         SwarmTrial.pass(SETTLE);

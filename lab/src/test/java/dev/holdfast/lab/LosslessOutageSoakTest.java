@@ -2,7 +2,10 @@ package dev.holdfast.lab;
 
 import static dev.holdfast.lab.LosslessCluster.LIMIT;
 import static dev.holdfast.lab.LosslessCluster.SETTLE;
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.hamcrest.Matchers.equalTo;
+import static org.hamcrest.Matchers.notNullValue;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -58,10 +61,8 @@ class LosslessOutageSoakTest {
         LosslessCluster cluster = LosslessCluster.ofThree(lab);
         List<Dockerd> lost = loseTwoHosts(cluster);
         cluster.machines.powerOnWithoutTool(lost);
-        Await.until(
-                "the quarantine to end",
-                LIMIT,
-                () -> !cluster.agent(cluster.engine("m1")).hasQuarantine());
+        waitFor("the quarantine to end", LIMIT)
+                .until(() -> !cluster.agent(cluster.engine("m1")).hasQuarantine());
         cluster.swarm.awaitAllManagers(LIMIT);
         cluster.note("the managers have rejoined without their agents");
         SwarmTrial.pass(OLD_STATE_ACTS);
@@ -95,10 +96,10 @@ class LosslessOutageSoakTest {
         Dockerd reinstalled = cluster.engine("m2");
         loseTwoHosts(cluster);
         // Docker rejects the demotion of a manager that a forced recovery has removed from Raft, and does not need it.
-        Await.until("the old node to be removed", LIMIT, () -> survivor.dockerSucceeds("node", "rm", "m2"));
+        waitFor("the old node to be removed", LIMIT).until(() -> survivor.dockerSucceeds("node", "rm", "m2"));
         cluster.machines.powerOnWithNewDisk(reinstalled);
         Swarm.join(survivor, reinstalled, "manager");
-        Await.untilEqual("the reachable managers", LIMIT, () -> SwarmCluster.reachableManagers(survivor), 2);
+        waitFor("the reachable managers", LIMIT).until(() -> SwarmCluster.reachableManagers(survivor), equalTo(2));
         cluster.machines.install(reinstalled);
         cluster.note("m2 has joined again");
         cluster.machines.powerOn(cluster.engines("m3"));
@@ -138,10 +139,8 @@ class LosslessOutageSoakTest {
         List<String> databases =
                 IntStream.rangeClosed(1, TRIES).mapToObj("try%02d"::formatted).toList();
         cluster.addDatabases(home, databases);
-        Await.until(
-                "the agents to find the volumes",
-                LIMIT,
-                () -> cluster.agent(manager).tryCommand("pin").out().contains(databases.getLast()));
+        waitFor("the agents to find the volumes", LIMIT)
+                .until(() -> cluster.agent(manager).tryCommand("pin").out().contains(databases.getLast()));
         SwarmTrial.pass(SETTLE);
         cluster.machines.powerOff(List.of(home));
         cluster.awaitNodeState(home, "down");
@@ -151,10 +150,8 @@ class LosslessOutageSoakTest {
         for (String database : databases) {
             assertThat(isPinned(manager, database)).as("%s is pinned", database).isTrue();
             cluster.deploy(manager, database);
-            Await.until(
-                    database + " to be pinned again, or to start elsewhere",
-                    LIMIT,
-                    () -> isPinned(manager, database)
+            waitFor(database + " to be pinned again, or to start elsewhere", LIMIT)
+                    .until(() -> isPinned(manager, database)
                             || cluster.hostsThatRan(database).size() > 1);
             // Let the agent finish, as it could between two real deploys.
             SwarmTrial.pass(Duration.ofSeconds(3));
@@ -166,10 +163,8 @@ class LosslessOutageSoakTest {
         cluster.note("RESULT: a deploy beat the pin in %d of %d tries %s".formatted(moved.size(), TRIES, moved));
         assertThat(moved).as("the databases that started elsewhere").hasSizeLessThan(TRIES);
         for (String database : moved) {
-            Await.until(
-                    database + " to be pulled back or reported",
-                    LIMIT,
-                    () -> isPinned(manager, database)
+            waitFor(database + " to be pulled back or reported", LIMIT)
+                    .until(() -> isPinned(manager, database)
                             || cluster.agent(manager)
                                     .cluster()
                                     .path("problems")
@@ -204,7 +199,7 @@ class LosslessOutageSoakTest {
 
         List<Long> leads = new ArrayList<>();
         for (int reboot = 1; reboot <= TRIES; reboot++) {
-            Await.until("the agent and a leader", LIMIT, () -> Swarm.leads(survivor) && isAgentUp(cluster, survivor));
+            waitFor("the agent and a leader", LIMIT).until(() -> Swarm.leads(survivor) && isAgentUp(cluster, survivor));
             cluster.machines.powerOff(List.of(survivor));
             leads.add(bootAndMeasureLead(survivor, lab, reboot, rules).toMillis());
         }
@@ -215,7 +210,7 @@ class LosslessOutageSoakTest {
         survivor.docker("stop", "holdfast");
         survivor.docker("rm", "holdfast");
         cluster.machines.startTool(survivor);
-        Await.until("the agent to load the quarantine", LIMIT, cluster.agent(survivor)::hasQuarantine);
+        waitFor("the agent to load the quarantine", LIMIT).until(cluster.agent(survivor)::hasQuarantine);
         cluster.machines.powerOn(lost);
         cluster.assertNothingLost();
     }
@@ -231,21 +226,21 @@ class LosslessOutageSoakTest {
             host.link().restore();
             engine.relaunch(lab);
             Instant listening = host.call(LosslessOutageSoakTest::awaitSwarmPort);
-            Instant restored = Await.value(
-                    "the quarantine to be restored",
-                    LIMIT,
-                    () -> monitor.lines().stream()
-                            .filter(line -> line.text().contains("blackhole")
-                                    && !line.text().startsWith("Deleted"))
-                            .skip(rules - 1L)
-                            .map(LabProcess.Line::at)
-                            .findFirst()
-                            .orElse(null));
+            Instant restored = waitFor("the quarantine to be restored", LIMIT)
+                    .until(
+                            () -> monitor.lines().stream()
+                                    .filter(line -> line.text().contains("blackhole")
+                                            && !line.text().startsWith("Deleted"))
+                                    .skip(rules - 1L)
+                                    .map(LabProcess.Line::at)
+                                    .findFirst()
+                                    .orElse(null),
+                            notNullValue());
             return restored.until(listening);
         }
     }
 
-    /** Returns when port 2377 is open in this thread's network namespace. {@link Await} polls too slowly for that. */
+    /** Returns when port 2377 is open in this thread's network namespace. {@link Polling} is too slow for that. */
     private static Instant awaitSwarmPort() throws IOException {
         Instant deadline = Instant.now().plus(LIMIT);
         while (Instant.now().isBefore(deadline)) {

@@ -1,6 +1,8 @@
 package dev.holdfast.lab;
 
 import static dev.holdfast.lab.LosslessCluster.LIMIT;
+import static dev.holdfast.lab.Polling.holdsFor;
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.lab.LosslessCluster.Cut;
@@ -168,7 +170,7 @@ class LosslessPartitionSoakTest {
             for (ReportForger.Lie lie : ReportForger.Lie.values()) {
                 forger.tell(lie);
                 cluster.note("m1 is receiving the forgery " + lie);
-                Await.holdsFor(
+                holdsFor(
                         "the quarantine outlasts the forgery " + lie,
                         EACH_FORGERY,
                         () -> cluster.agent(forcing).hasQuarantine()
@@ -234,10 +236,8 @@ class LosslessPartitionSoakTest {
 
         private void awaitAlert() {
             for (Dockerd manager : cluster.swarm.managers()) {
-                Await.until(
-                        manager.host() + " to report the conflict",
-                        LIMIT,
-                        () -> cluster.problems(manager).contains("swarm-diverged"));
+                waitFor(manager.host() + " to report the conflict", LIMIT)
+                        .until(() -> cluster.problems(manager).contains("swarm-diverged"));
             }
         }
 
@@ -251,10 +251,8 @@ class LosslessPartitionSoakTest {
             cluster.note(cluster.agent(cluster.engine(operatorHost)).command(LIMIT, "heal", "keep", keptHost, "--yes"));
             cluster.assertNothingLost();
             for (Dockerd manager : cluster.swarm.managers()) {
-                Await.until(
-                        manager.host() + " to resolve the alert",
-                        LIMIT,
-                        () -> !cluster.problems(manager).contains("swarm-diverged"));
+                waitFor(manager.host() + " to resolve the alert", LIMIT)
+                        .until(() -> !cluster.problems(manager).contains("swarm-diverged"));
             }
         }
     }

@@ -1,5 +1,7 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Polling.holdsFor;
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
@@ -67,7 +69,7 @@ class LyingAgentTest {
                 .toList();
         AgentProcess master = agents.get(2);
         lab.awaitSoleOwner(survivor.host(), Router.VIP, SOON);
-        Await.until("the task to run", SwarmTrial.RAFT, () -> !task(worker).isBlank());
+        waitFor("the task to run", SwarmTrial.RAFT).until(() -> !task(worker).isBlank());
         String task = task(worker);
         List<List<String>> calls =
                 cluster.engines().stream().map(Dockerd::mutatingCalls).toList();
@@ -81,11 +83,9 @@ class LyingAgentTest {
                         .map(engine ->
                                 engine.get("/info").path("Swarm").path("NodeID").asText())
                         .toList());
-        Await.until(
-                "the liar to be heard",
-                SOON,
-                () -> master.command("status", "localhost").contains("liar"));
-        Await.holdsFor(
+        waitFor("the liar to be heard", SOON)
+                .until(() -> master.command("status", "localhost").contains("liar"));
+        holdsFor(
                 "no node leaves, no agent forces, and the task keeps running",
                 LONG_ENOUGH_TO_LEAVE,
                 () -> cluster.engines().stream()

@@ -1,6 +1,8 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.hamcrest.Matchers.equalTo;
 
 import dev.holdfast.peer.Insider;
 import java.io.DataInputStream;
@@ -20,7 +22,7 @@ import org.junit.jupiter.api.parallel.ResourceLock;
 @Tag("attack")
 @ResourceLock("engines")
 class ManagerOnlySettingsTest {
-    private static final Duration LIMIT = Await.LIMIT;
+    private static final Duration LIMIT = Polling.LIMIT;
 
     private static final String FORGERY = """
             {"type": "Members", "body": {"tokenIds": [], "members": {
@@ -67,10 +69,8 @@ class ManagerOnlySettingsTest {
         String signedWithOldToken = send(worker.host(), token, first, FORGERY).replaceAll(".*\"settings\"", "");
         swarm.managers().getFirst().docker("swarm", "join-token", "--rotate", "manager");
         for (AgentProcess manager : managers.subList(0, 2)) {
-            Await.until(
-                    manager.host() + " to sign the policy with the new token",
-                    LIMIT,
-                    () -> !send(worker.host(), token, manager, FORGERY).endsWith(signedWithOldToken));
+            waitFor(manager.host() + " to sign the policy with the new token")
+                    .until(() -> !send(worker.host(), token, manager, FORGERY).endsWith(signedWithOldToken));
         }
         first.terminate();
         first.restart();
@@ -113,19 +113,16 @@ class ManagerOnlySettingsTest {
                         engines.getLast().get("/info").at("/Swarm/NodeID").asText());
         agents.forEach(agent -> agent.awaitSwarmState("HAS_LEADER", LIMIT));
         for (AgentProcess agent : agents) {
-            Await.until(
-                    agent.host() + " to drop the forgery",
-                    LIMIT,
-                    () -> agent.command("get").matches("(?s).*policy +manual.*witnesses +gateway.*"));
+            waitFor(agent.host() + " to drop the forgery")
+                    .until(() -> agent.command("get").matches("(?s).*policy +manual.*witnesses +gateway.*"));
         }
         promoted.command("set", "policy", "observe");
         awaitPolicy(agents, "observe");
 
         engines.getFirst().docker("swarm", "update", "--autolock");
-        Await.until(
-                "the agent to notice autolock",
-                LIMIT,
-                () -> founder.tryCommand("set", "policy", "observe").err().contains("uses autolock"));
+        waitFor("the agent to notice autolock")
+                .until(() ->
+                        founder.tryCommand("set", "policy", "observe").err().contains("uses autolock"));
         founder.terminate();
         founder.restart();
         send(promoted.host(), token, founder, FORGERY);
@@ -134,17 +131,15 @@ class ManagerOnlySettingsTest {
 
     private static void awaitPolicy(List<AgentProcess> agents, String policy) {
         for (AgentProcess agent : agents) {
-            Await.untilEqual(
-                    "the policy on " + agent.host(), LIMIT, () -> agent.command("get", "policy"), policy + "\n");
+            waitFor("the policy on " + agent.host())
+                    .until(() -> agent.command("get", "policy"), equalTo(policy + "\n"));
         }
     }
 
     /** Sends a member list straight to an agent's peer channel, and returns the agent's list after the merge. */
     private static String send(Host from, String token, AgentProcess to, String message) {
-        Await.until(
-                "the peer channel of " + to.host(),
-                LIMIT,
-                () -> !to.host().exec("ss", "-Htln", "sport = :9652").isBlank());
+        waitFor("the peer channel of " + to.host())
+                .until(() -> !to.host().exec("ss", "-Htln", "sport = :9652").isBlank());
         InetSocketAddress address = new InetSocketAddress(to.host().address(), 9652);
         return from.call(() -> {
             try (Socket socket = new Socket(address.getAddress(), address.getPort());

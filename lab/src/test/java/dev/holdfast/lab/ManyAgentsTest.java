@@ -1,6 +1,9 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Polling.holdsFor;
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.hamcrest.Matchers.equalTo;
 
 import java.time.Duration;
 import java.util.ArrayList;
@@ -41,21 +44,19 @@ class ManyAgentsTest {
                 agents.add(AgentProcess.start(host, config(host, agents.size()) + AgentCluster.sameSecret(host)));
             }
             AgentProcess first = agents.getFirst();
-            Await.untilEqual(
-                    "hosts in view",
-                    SOON,
-                    () -> first.command("status")
-                            .lines()
-                            .filter(line -> line.contains(" BACKUP"))
-                            .count(),
-                    (long) count);
-            Await.untilEqual(
-                    "problems",
-                    SOON,
-                    () -> first.json("status", "--all", "--json")
-                            .path("problems")
-                            .toString(),
-                    "[]");
+            waitFor("hosts in view", SOON)
+                    .until(
+                            () -> first.command("status")
+                                    .lines()
+                                    .filter(line -> line.contains(" BACKUP"))
+                                    .count(),
+                            equalTo((long) count));
+            waitFor("problems", SOON)
+                    .until(
+                            () -> first.json("status", "--all", "--json")
+                                    .path("problems")
+                                    .toString(),
+                            equalTo("[]"));
             // Measure an agent that has not been asked for the status of the whole cluster.
             ProcessHandle idle = ProcessHandle.of(agents.get(1).process().pid()).orElseThrow();
             Duration before = idle.info().totalCpuDuration().orElseThrow();
@@ -74,7 +75,7 @@ class ManyAgentsTest {
                     page,
                     100.0 * cpu.toMillis() / MEASURED.toMillis());
         }
-        Await.holdsFor(
+        holdsFor(
                 "the agent to serve an open page",
                 MEASURED,
                 () -> agents.getFirst().cluster().path("addresses").size() == ADDRESSES);

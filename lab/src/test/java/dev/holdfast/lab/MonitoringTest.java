@@ -1,7 +1,9 @@
 package dev.holdfast.lab;
 
-import static dev.holdfast.lab.Await.LIMIT;
+import static dev.holdfast.lab.Polling.LIMIT;
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.hamcrest.Matchers.equalTo;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -118,25 +120,19 @@ class MonitoringTest {
         lab.awaitSoleOwner(a, Router.VIP, LIMIT);
         Prometheus prometheus = Prometheus.start(monitor, withShortDurations(Files.readString(RULES)), List.of(a, b));
 
-        Await.untilEqual(
-                "the agents that were scraped",
-                LIMIT,
-                () -> prometheus.query("holdfast_vrrp_state").size(),
-                2);
+        waitFor("the agents that were scraped")
+                .until(() -> prometheus.query("holdfast_vrrp_state").size(), equalTo(2));
         prometheus.awaitOnly(LIMIT);
-        Await.until(
-                "queries over some seconds",
-                LIMIT,
-                () -> queriesWithoutData(prometheus).isEmpty());
+        waitFor("queries over some seconds")
+                .until(() -> queriesWithoutData(prometheus).isEmpty());
 
         // Isolate the MASTER, which leaves the other host without a BACKUP.
         a.link().cut();
         prometheus.awaitFiring(LIMIT, "HoldfastAgentDown", "HoldfastNoBackup");
-        Await.untilEqual(
-                "the MASTERs",
-                LIMIT,
-                () -> prometheus.query("holdfast_vrrp_state == 2").findValuesAsText("instance"),
-                List.of(b.address() + ":9651"));
+        waitFor("the MASTERs")
+                .until(
+                        () -> prometheus.query("holdfast_vrrp_state == 2").findValuesAsText("instance"),
+                        equalTo(List.of(b.address() + ":9651")));
         a.link().restore();
         prometheus.awaitOnly(LIMIT);
 
@@ -145,10 +141,8 @@ class MonitoringTest {
         prometheus.awaitFiring(LIMIT, "HoldfastTwoMasters");
         Firewall.open(b);
         agentB.awaitVrrpState(Router.INSTANCE, "BACKUP", LIMIT);
-        Await.until(
-                "the two-MASTERs alert to resolve",
-                LIMIT,
-                () -> !prometheus.firing().contains("HoldfastTwoMasters"));
+        waitFor("the two-MASTERs alert to resolve")
+                .until(() -> !prometheus.firing().contains("HoldfastTwoMasters"));
 
         // Fail the health check on both hosts.
         Files.delete(healthyA);

@@ -18,12 +18,12 @@ enum NetworkFault implements SwarmTrial.Scenario {
             trial.cluster().network().dropOutgoing(leader.host());
             boolean quorumLeft = others.size() > trial.managers().size() / 2;
             if (quorumLeft) {
-                SwarmCluster.awaitLeader(others, Await.LIMIT);
+                SwarmCluster.awaitLeader(others, Polling.LIMIT);
                 trial.took("leader", since);
             } else {
                 QuorumLoss.awaitRecovery(trial, others.getFirst(), since);
             }
-            trial.agent(leader).awaitRefusal("manager-may-be-blocked", Await.LIMIT);
+            trial.agent(leader).awaitRefusal("manager-may-be-blocked", Polling.LIMIT);
             trial.waitOutDelay();
             trial.assertForces(quorumLeft ? 0 : 1);
             restored(trial);
@@ -42,10 +42,10 @@ enum NetworkFault implements SwarmTrial.Scenario {
             Instant since = Instant.now();
             trial.cluster().network().dropIncoming(leader.host());
             if (others.size() > trial.managers().size() / 2) {
-                SwarmCluster.awaitLeader(others, Await.LIMIT);
+                SwarmCluster.awaitLeader(others, Polling.LIMIT);
                 trial.took("leader", since);
             }
-            trial.agent(leader).awaitRefusal("witness-unreachable", Await.LIMIT);
+            trial.agent(leader).awaitRefusal("witness-unreachable", Polling.LIMIT);
             trial.waitOutDelay();
             trial.assertForces(0);
             restored(trial);
@@ -64,7 +64,7 @@ enum NetworkFault implements SwarmTrial.Scenario {
             for (Dockerd other : trial.managersExcept(List.of(leader))) {
                 host.exec("ip", "route", "add", other.host().address(), "dev", "overlap");
             }
-            trial.agent(leader).awaitRefusal("manager-may-be-blocked", Await.LIMIT);
+            trial.agent(leader).awaitRefusal("manager-may-be-blocked", Polling.LIMIT);
             trial.waitOutDelay();
             trial.assertForces(0);
             host.exec("ip", "link", "delete", "overlap");
@@ -91,7 +91,7 @@ enum NetworkFault implements SwarmTrial.Scenario {
                                     .read("holdfast.conf")
                                     .replace("/24", "/32")));
             setPrefix(host, 24, 32, gateway);
-            trial.agent(leader).awaitRefusal("manager-may-be-blocked", Await.LIMIT);
+            trial.agent(leader).awaitRefusal("manager-may-be-blocked", Polling.LIMIT);
             trial.waitOutDelay();
             trial.assertForces(0);
             setPrefix(host, 32, 24, gateway);
@@ -135,7 +135,7 @@ enum NetworkFault implements SwarmTrial.Scenario {
                     "net.ipv4.ip_forward=1",
                     "net.ipv4.conf.eth0.proxy_arp_pvlan=1",
                     "net.ipv4.neigh.eth0.proxy_delay=0");
-            trial.agent(leader).awaitRefusal("manager-may-be-blocked", Await.LIMIT);
+            trial.agent(leader).awaitRefusal("manager-may-be-blocked", Polling.LIMIT);
             trial.waitOutDelay();
             trial.assertForces(0);
             gateway.exec("sysctl", "-qw", "net.ipv4.conf.eth0.proxy_arp_pvlan=0");
@@ -182,6 +182,6 @@ enum NetworkFault implements SwarmTrial.Scenario {
         trial.assertRecovered(restored);
         trial.waitOutDelay();
         // The isolated manager kept starting elections, so its return may still depose the leader.
-        trial.cluster().awaitAllManagers(Await.LIMIT);
+        trial.cluster().awaitAllManagers(Polling.LIMIT);
     }
 }

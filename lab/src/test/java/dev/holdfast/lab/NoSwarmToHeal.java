@@ -1,5 +1,6 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -21,12 +22,12 @@ enum NoSwarmToHeal implements SwarmTrial.Scenario {
         public void run(SwarmTrial trial) {
             Dockerd engine = trial.manager(1);
             Path tokens = engine.host().directory().resolve("state/join-tokens");
-            Await.until("the saved join tokens", Await.LIMIT, () -> Files.exists(tokens));
+            waitFor("the saved join tokens").until(() -> Files.exists(tokens));
             engine.docker("swarm", "update", "--autolock");
-            Await.until("the join tokens to be deleted", Await.LIMIT, () -> !Files.exists(tokens));
+            waitFor("the join tokens to be deleted").until(() -> !Files.exists(tokens));
             // Docker responds before it has encrypted the key. If it is killed too early, it comes back unlocked.
             Path key = engine.data().resolve("swarm/certificates/swarm-node.key");
-            Await.until("the node's key to be encrypted", Await.LIMIT, () -> isEncrypted(key));
+            waitFor("the node's key to be encrypted").until(() -> isEncrypted(key));
             engine.restart(trial.lab());
             assertLeftAlone(trial, engine, "LOCKED", "swarm-locked");
             assertThat(trial.agent(engine).status().path("problems").toString()).contains("docker swarm unlock");
@@ -39,10 +40,8 @@ enum NoSwarmToHeal implements SwarmTrial.Scenario {
         public void run(SwarmTrial trial) {
             trial.manager(1).docker("swarm", "update", "--autolock");
             for (Dockerd engine : trial.managers()) {
-                Await.until(
-                        "the agent of " + engine.host() + " to have seen it",
-                        Await.LIMIT,
-                        () -> engine.host().read("state/memory.json").contains("\"autolock\":true"));
+                waitFor("the agent of " + engine.host() + " to have seen it")
+                        .until(() -> engine.host().read("state/memory.json").contains("\"autolock\":true"));
             }
             Dockerd lost = trial.manager(1);
             Dockerd survivor = trial.manager(2);
@@ -76,7 +75,7 @@ enum NoSwarmToHeal implements SwarmTrial.Scenario {
                     .isFalse();
             assertLeftAlone(trial, engine, "BROKEN", "docker-stuck");
             engine.restart(trial.lab());
-            SwarmCluster.awaitLeader(List.of(engine), Await.LIMIT);
+            SwarmCluster.awaitLeader(List.of(engine), Polling.LIMIT);
             trial.assertKept(engine);
             trial.remark("the one force is the trial's own");
         }
@@ -95,9 +94,9 @@ enum NoSwarmToHeal implements SwarmTrial.Scenario {
             assertLeftAlone(trial, survivor, "NO_LEADER", "advertise-address-not-local");
             Instant configured = Instant.now();
             trial.configure(survivor, "");
-            SwarmCluster.awaitLeader(List.of(survivor), Await.LIMIT);
+            SwarmCluster.awaitLeader(List.of(survivor), Polling.LIMIT);
             trial.took("recovered with the right address", configured);
-            QuorumLoss.awaitEndOfRecovery(trial, survivor, configured, Await.LIMIT);
+            QuorumLoss.awaitEndOfRecovery(trial, survivor, configured, Polling.LIMIT);
             Instant reconnected = Instant.now();
             lost.host().link().restore();
             trial.assertRecovered(reconnected);
@@ -115,7 +114,7 @@ enum NoSwarmToHeal implements SwarmTrial.Scenario {
             engine.restart(trial.lab());
             assertLeftAlone(trial, engine, "BROKEN", "certificate-expired");
             trial.followAdvice(engine);
-            SwarmCluster.awaitLeader(List.of(engine), Await.LIMIT);
+            SwarmCluster.awaitLeader(List.of(engine), Polling.LIMIT);
             trial.assertKept(engine);
             trial.remark("the one force is among the steps that the agent printed");
         }
@@ -133,15 +132,14 @@ enum NoSwarmToHeal implements SwarmTrial.Scenario {
             host.exec("ip", "addr", "del", host.address() + "/24", "dev", host.interfaceName());
             host.exec("ip", "addr", "add", "10.77.0.98/24", "dev", host.interfaceName());
             String step = "ip addr add " + host.address() + "/24 dev " + host.interfaceName();
-            Await.until("the agent to report the new address", Await.LIMIT, () -> {
+            waitFor("the agent to report the new address").until(() -> {
                 String status = trial.agent(engine).command("status", "localhost");
                 return status.contains("[address-changed]") && status.contains(step);
             });
             host.exec(step.split(" "));
-            Await.until(
-                    "the finding to be resolved",
-                    Await.LIMIT,
-                    () -> !trial.agent(engine).command("status", "localhost").contains("address-changed"));
+            waitFor("the finding to be resolved")
+                    .until(() ->
+                            !trial.agent(engine).command("status", "localhost").contains("address-changed"));
         }
     },
     /** Forcing a new cluster would lose the changes since the backup, which the other manager still has. */
@@ -158,7 +156,7 @@ enum NoSwarmToHeal implements SwarmTrial.Scenario {
             for (int i = 0; i < 30; i++) {
                 Swarm.createConfig(lost, "later" + i, "made after the backup");
             }
-            trial.agent(restored).awaitSwarmState("HAS_LEADER", Await.LIMIT);
+            trial.agent(restored).awaitSwarmState("HAS_LEADER", Polling.LIMIT);
             // The agent records the last index of the Raft log once a minute.
             SwarmTrial.pass(Duration.ofSeconds(75));
             lost.host().link().cut();
@@ -170,10 +168,7 @@ enum NoSwarmToHeal implements SwarmTrial.Scenario {
             Instant reconnected = Instant.now();
             lost.host().link().restore();
             trial.assertRecovered(reconnected);
-            Await.until(
-                    "the later configs",
-                    Await.LIMIT,
-                    () -> Swarm.configs(restored).contains("later29"));
+            waitFor("the later configs").until(() -> Swarm.configs(restored).contains("later29"));
             trial.assertForces(0);
         }
     },
@@ -188,7 +183,7 @@ enum NoSwarmToHeal implements SwarmTrial.Scenario {
                             "node",
                             "demote",
                             engine.get("/info").path("Swarm").path("NodeID").asText());
-            Await.until("a single manager", Await.LIMIT, () -> SwarmCluster.reachableManagers(trial.manager(1)) == 1);
+            waitFor("a single manager").until(() -> SwarmCluster.reachableManagers(trial.manager(1)) == 1);
             engine.docker("swarm", "leave", "--force");
             // The part before the last dash is the digest of the cluster's certificate; the last one is the secret.
             String wrong = token.substring(0, token.lastIndexOf('-')) + "-0123456789abcdefghijklmno";
@@ -228,8 +223,8 @@ enum NoSwarmToHeal implements SwarmTrial.Scenario {
         List<String> calls = engine.mutatingCalls();
         long before = trial.cluster().forceCalls();
         trial.stopTracking(engine);
-        trial.agent(engine).awaitSwarmState(state, Await.LIMIT);
-        trial.agent(engine).awaitRefusal(refusal, Await.LIMIT);
+        trial.agent(engine).awaitSwarmState(state, Polling.LIMIT);
+        trial.agent(engine).awaitRefusal(refusal, Polling.LIMIT);
         trial.waitOutDelay();
         assertThat(trial.agent(engine).swarmStateIs(state)).as(state).isTrue();
         assertThat(engine.mutatingCalls())

@@ -1,5 +1,7 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Polling.waitFor;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -36,10 +38,8 @@ final class NodeCertificate {
                 directory.resolve("ca.crt").toString(),
                 "--ca-key",
                 directory.resolve("ca.key").toString());
-        Await.until(
-                "a certificate of the new authority",
-                ROTATED,
-                () -> Command.run(
+        waitFor("a certificate of the new authority", ROTATED)
+                .until(() -> Command.run(
                                 "openssl",
                                 "verify",
                                 "-CAfile",
@@ -51,7 +51,7 @@ final class NodeCertificate {
 
     /** Waits until a file in an agent's state directory contains the new CA certificate. */
     void awaitKnown(Path stateFile) {
-        Await.until("the new authority in " + stateFile, ROTATED, () -> {
+        waitFor("the new authority in " + stateFile, ROTATED).until(() -> {
             try {
                 // Look for the first line after the PEM header.
                 String text = Files.readAllLines(directory.resolve("ca.crt")).get(1);

@@ -1,7 +1,9 @@
 package dev.holdfast.lab;
 
-import static dev.holdfast.lab.Await.LIMIT;
+import static dev.holdfast.lab.Polling.LIMIT;
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.hamcrest.Matchers.equalTo;
 
 import java.time.Duration;
 import java.util.List;
@@ -57,12 +59,10 @@ class OperatorTest {
         assertThat(needless.out()).contains("has-leader");
 
         a.link().cut();
-        Await.until("b to own the VIP", LIMIT, () -> b.holds(Router.VIP));
+        waitFor("b to own the VIP").until(() -> b.holds(Router.VIP));
         agentB.awaitSwarmState("NO_LEADER", LIMIT);
-        Await.until(
-                "b to report that it would force",
-                LIMIT,
-                () -> agentB.command("status", "localhost").contains("would force"));
+        waitFor("b to report that it would force")
+                .until(() -> agentB.command("status", "localhost").contains("would force"));
         assertThat(agentB.command("status", "localhost"))
                 .contains("VRRP role: MASTER", "Policy: observe", "enable automatic recovery with");
         assertThat(agentB.tryCommand("heal", "now").ok())
@@ -73,15 +73,13 @@ class OperatorTest {
         Command.Output ordered = agentB.tryCommand(Duration.ofMinutes(4), "heal", "now", "--yes");
         assertThat(ordered.ok()).as("%s %s", ordered.out(), ordered.err()).isTrue();
         assertThat(ordered.out()).contains("unreachable", b.address(), "The Swarm has recovered");
-        Await.until("b to lead", LIMIT, () -> Swarm.leads(engineB));
-        Await.untilEqual("b's secrets", LIMIT, () -> Swarm.secrets(engineB), List.of("password"));
+        waitFor("b to lead").until(() -> Swarm.leads(engineB));
+        waitFor("b's secrets").until(() -> Swarm.secrets(engineB), equalTo(List.of("password")));
         assertThat(engineB.forceCalls()).isOne();
-        Await.untilEqual("force calls the agent counted", SwarmTrial.RAFT, agentB::forceCalls, 1L);
+        waitFor("force calls the agent counted", SwarmTrial.RAFT).until(agentB::forceCalls, equalTo(1L));
         assertThat(agentB.command("status", "localhost")).contains("the last one", "success");
-        Await.until(
-                "the request in the history",
-                LIMIT,
-                () -> agentB.command("history").contains("an operator requested this recovery"));
+        waitFor("the request in the history")
+                .until(() -> agentB.command("history").contains("an operator requested this recovery"));
     }
 
     @Test
@@ -112,7 +110,7 @@ class OperatorTest {
         engineA.kill();
         agentA.awaitVrrpState(Router.INSTANCE, "FAULT", LIMIT);
         lab.awaitSoleOwner(b, Router.VIP, LIMIT);
-        Await.until("b to lead a Swarm that works", LIMIT, () -> Swarm.leads(engineB));
+        waitFor("b to lead a Swarm that works").until(() -> Swarm.leads(engineB));
         assertThat(engineB.forceCalls()).isOne();
         agentB.awaitVrrpState(Router.INSTANCE, "MASTER", LIMIT);
         lab.awaitSoleOwner(b, Router.VIP, LIMIT);
@@ -131,23 +129,21 @@ class OperatorTest {
 
         a.link().cut();
         agents.getLast().awaitSwarmState("NO_LEADER", LIMIT);
-        Await.until(
-                "b to report that it would force",
-                LIMIT,
-                () -> agents.getLast().command("status", "localhost").contains("would force"));
+        waitFor("b to report that it would force")
+                .until(() -> agents.getLast().command("status", "localhost").contains("would force"));
         engines.getLast().docker("swarm", "init", "--force-new-cluster", "--advertise-addr", b.address());
-        Await.untilEqual(
-                "b's epoch",
-                LIMIT,
-                () -> agents.getLast().status().at("/swarm/stateVersion/epoch").asInt(),
-                1);
+        waitFor("b's epoch")
+                .until(
+                        () -> agents.getLast()
+                                .status()
+                                .at("/swarm/stateVersion/epoch")
+                                .asInt(),
+                        equalTo(1));
 
         a.link().restore();
         for (AgentProcess agent : agents) {
-            Await.until(
-                    "the finding",
-                    LIMIT,
-                    () -> agent.status().findValuesAsText("code").contains("forced-externally"));
+            waitFor("the finding")
+                    .until(() -> agent.status().findValuesAsText("code").contains("forced-externally"));
             assertThat(agent.command("status", "localhost")).contains("without Holdfast");
         }
         assertThat(engines.getFirst().forceCalls()).isZero();

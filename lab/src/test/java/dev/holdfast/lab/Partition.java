@@ -1,5 +1,6 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Instant;
@@ -93,10 +94,8 @@ record Partition(int first, int managers, Witness witness) implements SwarmTrial
             } else {
                 // Both sides recover at about the same time, so the second is done before the test looks at it. A
                 // former leader keeps claiming to lead for a while, so wait for its force call first.
-                Await.until(
-                        recoveringManager.host() + " to be forced",
-                        SwarmTrial.RAFT.multipliedBy(2),
-                        () -> recoveringManager.forceCalls() == 1);
+                waitFor(recoveringManager.host() + " to be forced", SwarmTrial.RAFT.multipliedBy(2))
+                        .until(() -> recoveringManager.forceCalls() == 1);
                 SwarmCluster.awaitLeader(List.of(recoveringManager), SwarmTrial.RAFT);
             }
             Swarm.createService(recoveringManager, "made-meanwhile-on-side-" + (side + 1), 1);
@@ -139,17 +138,16 @@ record Partition(int first, int managers, Witness witness) implements SwarmTrial
     /** Asserts that each side keeps its own change until the operator chooses one, here that of the second side. */
     private static void resolveConflict(SwarmTrial trial, List<List<Dockerd>> sides) {
         AgentProcess agent = trial.agent(trial.manager(1));
-        Await.until(
-                "the alert about the conflict",
-                SwarmTrial.REJOIN,
-                () -> agent.cluster().path("problems").findValuesAsText("code").contains("swarm-diverged"));
+        waitFor("the alert about the conflict", SwarmTrial.REJOIN)
+                .until(() -> agent.cluster()
+                        .path("problems")
+                        .findValuesAsText("code")
+                        .contains("swarm-diverged"));
         trial.waitOutDelay();
         for (int side : List.of(0, 1)) {
             String made = "made-meanwhile-on-side-" + (side + 1);
-            Await.until(
-                    "its side to list " + made,
-                    SwarmTrial.RAFT,
-                    () -> Swarm.services(sides.get(side).getFirst()).contains(made));
+            waitFor("its side to list " + made, SwarmTrial.RAFT)
+                    .until(() -> Swarm.services(sides.get(side).getFirst()).contains(made));
         }
         agent.command(
                 SwarmTrial.REJOIN,

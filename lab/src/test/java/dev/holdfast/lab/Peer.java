@@ -1,6 +1,7 @@
 package dev.holdfast.lab;
 
-import static dev.holdfast.lab.Await.LIMIT;
+import static dev.holdfast.lab.Polling.LIMIT;
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Objects;
@@ -107,10 +108,8 @@ abstract sealed class Peer {
         @Override
         void awaitBackup() {
             agent().awaitVrrpState(Router.INSTANCE, "BACKUP", LIMIT);
-            Await.until(
-                    host + " to accept advertisements",
-                    LIMIT,
-                    () -> agent().metric("holdfast_vrrp_advertisements_received_total") > 0);
+            waitFor(host + " to accept advertisements")
+                    .until(() -> agent().metric("holdfast_vrrp_advertisements_received_total") > 0);
         }
     }
 
@@ -176,10 +175,9 @@ abstract sealed class Peer {
         @Override
         void awaitBackup() {
             // If keepalived received no advertisements, it would become MASTER.
-            Await.until(
-                    "keepalived of " + host + " to be BACKUP",
-                    LIMIT,
-                    () -> lastState().filter(line -> line.contains("BACKUP")).isPresent());
+            waitFor("keepalived of " + host + " to be BACKUP")
+                    .until(() ->
+                            lastState().filter(line -> line.contains("BACKUP")).isPresent());
         }
 
         private Optional<String> lastState() {
@@ -234,8 +232,7 @@ abstract sealed class Peer {
         @Override
         void awaitBackup() {
             frr().awaitState("Backup", LIMIT);
-            Await.until(
-                    "FRR of " + host + " to accept advertisements", LIMIT, () -> frr().advertisementsReceived() > 0);
+            waitFor("FRR of " + host + " to accept advertisements").until(() -> frr().advertisementsReceived() > 0);
         }
     }
 

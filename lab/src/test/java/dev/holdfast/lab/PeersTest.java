@@ -1,6 +1,7 @@
 package dev.holdfast.lab;
 
-import static dev.holdfast.lab.Await.LIMIT;
+import static dev.holdfast.lab.Polling.LIMIT;
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -43,10 +44,7 @@ class PeersTest {
     }
 
     private static void awaitConnected(AgentProcess agent, int count) {
-        Await.until(
-                count + " connected to " + agent.host(),
-                LIMIT,
-                () -> agent.metric("holdfast_peers_connected") == count);
+        waitFor(count + " connected to " + agent.host()).until(() -> agent.metric("holdfast_peers_connected") == count);
     }
 
     /** Reloads, and waits for the new channel, which the agent opens only after it has logged the reload. */
@@ -55,10 +53,8 @@ class PeersTest {
         agent.process().awaitLine(listening, LIMIT);
         int logged = agent.log().length();
         agent.reload(config);
-        Await.until(
-                "the new channel of " + agent.host(),
-                LIMIT,
-                () -> agent.log().substring(logged).contains(listening));
+        waitFor("the new channel of " + agent.host())
+                .until(() -> agent.log().substring(logged).contains(listening));
     }
 
     private static boolean heardWithin(AgentProcess agent, String name, int seconds) {
@@ -84,21 +80,17 @@ class PeersTest {
 
         awaitConnected(agentA, 1);
         awaitConnected(agentB, 1);
-        Await.until("a to hear b", LIMIT, () -> heardWithin(agentA, "b", 3));
-        Await.until("two members", LIMIT, () -> agentA.metric("holdfast_cluster_members") == 2);
-        Await.until(
-                "c to be rejected",
-                LIMIT,
-                () -> agentA.metric("holdfast_peers_rejected_total", "reason", "wrong-token") > 0);
+        waitFor("a to hear b").until(() -> heardWithin(agentA, "b", 3));
+        waitFor("two members").until(() -> agentA.metric("holdfast_cluster_members") == 2);
+        waitFor("c to be rejected")
+                .until(() -> agentA.metric("holdfast_peers_rejected_total", "reason", "wrong-token") > 0);
         assertThat(agentC.metric("holdfast_peers_connected")).isZero();
-        Await.until(
-                "c to say why",
-                LIMIT,
-                () -> agentC.command("status", "localhost").contains("wrong-token"));
+        waitFor("c to say why")
+                .until(() -> agentC.command("status", "localhost").contains("wrong-token"));
 
         // An isolated agent disconnects, and reconnects automatically when the network is restored.
         b.link().cut();
-        Await.until("a not to hear b", LIMIT, () -> agentA.metric("holdfast_peers_connected") == 0);
+        waitFor("a not to hear b").until(() -> agentA.metric("holdfast_peers_connected") == 0);
         b.link().restore();
         awaitConnected(agentA, 1);
 

@@ -1,5 +1,8 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Polling.waitFor;
+import static org.hamcrest.Matchers.equalTo;
+
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -11,7 +14,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -73,10 +75,7 @@ final class Prometheus {
                 "--web.listen-address=127.0.0.1:" + PORT,
                 "--log.level=warn");
         Prometheus prometheus = new Prometheus(host);
-        Await.until(
-                "Prometheus to be ready",
-                Await.LIMIT,
-                () -> prometheus.get("/-/ready").status() == 200);
+        waitFor("Prometheus to be ready").until(() -> prometheus.get("/-/ready").status() == 200);
         return prometheus;
     }
 
@@ -104,21 +103,12 @@ final class Prometheus {
 
     /** Waits until all of these fire. */
     void awaitFiring(Duration limit, String... alerts) {
-        Await.until(String.join(", ", alerts) + " to fire", limit, () -> firing().containsAll(Set.of(alerts)));
+        waitFor(String.join(", ", alerts) + " to fire", limit).until(() -> firing().containsAll(Set.of(alerts)));
     }
 
     /** Waits until exactly these alerts are firing. */
     void awaitOnly(Duration limit, String... alerts) {
-        Set<String> wanted = Set.of(alerts);
-        AtomicReference<Set<String>> firing = new AtomicReference<>(Set.of());
-        try {
-            Await.until("only " + wanted + " to fire", limit, () -> {
-                firing.set(firing());
-                return firing.get().equals(wanted);
-            });
-        } catch (LabException e) {
-            throw new LabException("alerts that were still firing: " + firing.get(), e);
-        }
+        waitFor("the firing alerts", limit).until(this::firing, equalTo(Set.of(alerts)));
     }
 
     private Http.Response get(String path) {

@@ -1,5 +1,6 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
@@ -65,10 +66,8 @@ enum QuorumLoss implements SwarmTrial.Scenario {
      * left to the operator.
      */
     static void awaitEndOfRecovery(SwarmTrial trial, Dockerd survivor, Instant since, Duration limit) {
-        Await.until(
-                "the end of the recovery",
-                limit,
-                () -> trial.logged(survivor, since, line -> line.contains("quorum recovered"))
+        waitFor("the end of the recovery", limit)
+                .until(() -> trial.logged(survivor, since, line -> line.contains("quorum recovered"))
                         .isPresent());
     }
 
@@ -81,10 +80,8 @@ enum QuorumLoss implements SwarmTrial.Scenario {
     static void awaitRecovery(SwarmTrial trial, Dockerd survivor, Instant since, Duration reactionLimit) {
         // Start measuring when Docker reports the loss, because it takes up to half a minute to notice that its leader
         // is gone and to attempt an election.
-        Await.until(
-                survivor.host() + " to notice that it has no leader",
-                SwarmTrial.RAFT,
-                () -> trial.logged(survivor, since, line -> line.contains("is now NO_LEADER"))
+        waitFor(survivor.host() + " to notice that it has no leader", SwarmTrial.RAFT)
+                .until(() -> trial.logged(survivor, since, line -> line.contains("is now NO_LEADER"))
                                 .isPresent()
                         || trial.agent(survivor).swarmStateIs("NO_LEADER"));
         Instant known = Instant.now();
@@ -109,10 +106,8 @@ enum QuorumLoss implements SwarmTrial.Scenario {
             engine.host().link().restore();
             switch (this) {
                 case ONE_BY_ONE ->
-                    Await.until(
-                            engine.host() + " to be a manager again",
-                            SwarmTrial.REJOIN,
-                            () -> SwarmCluster.reachableManagers(leader) > before);
+                    waitFor(engine.host() + " to be a manager again", SwarmTrial.REJOIN)
+                            .until(() -> SwarmCluster.reachableManagers(leader) > before);
                 case FORMER_LEADER_LAST -> SwarmTrial.pass(APART);
                 case AT_ONCE -> {}
             }

@@ -1,6 +1,8 @@
 package dev.holdfast.lab;
 
-import static dev.holdfast.lab.Await.LIMIT;
+import static dev.holdfast.lab.Polling.LIMIT;
+import static dev.holdfast.lab.Polling.holdsFor;
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.lab.Peer.Program;
@@ -206,17 +208,15 @@ class RealPeersTest {
         /** Waits until this peer is the VIP's only owner, and the client reaches it there. */
         void awaitSoleOwner(Peer peer) {
             lab.awaitSoleOwner(peer.host(), mode.vip(), LIMIT);
-            Await.until(
-                    "the client to reach " + mode.vip() + " at " + peer,
-                    LIMIT,
-                    () -> client.succeeds("ping", "-c1", "-W1", mode.vip())
+            waitFor("the client to reach " + mode.vip() + " at " + peer)
+                    .until(() -> client.succeeds("ping", "-c1", "-W1", mode.vip())
                             && client.neighbor(mode.vip()).equals(Optional.of(peer.mac())));
         }
 
         /** Asserts that this peer stays the only owner for longer than any BACKUP's Master_Down_Interval. */
         void assertStaysSoleOwner(Peer peer) {
             Duration masterDown = Duration.ofMillis(4L * peer.router.intervalMillis());
-            Await.holdsFor(
+            holdsFor(
                     peer + " alone holds " + mode.vip(),
                     masterDown.plusMillis(500),
                     () -> lab.ownersOf(mode.vip()).equals(List.of(peer.host())));

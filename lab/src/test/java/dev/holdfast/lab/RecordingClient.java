@@ -1,5 +1,7 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Polling.waitFor;
+
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -69,7 +71,7 @@ final class RecordingClient implements AutoCloseable {
     /** Waits until one more request has been acknowledged. */
     void awaitServed(Duration limit) {
         int before = receipts.size();
-        Await.until(service + " to serve " + host, limit, () -> receipts.size() > before);
+        waitFor(service + " to serve " + host, limit).until(() -> receipts.size() > before);
     }
 
     /** Returns the longest time without an acknowledged request, from the given time until now. */

@@ -1,6 +1,8 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.hamcrest.Matchers.equalTo;
 
 import com.sun.net.httpserver.HttpServer;
 import com.sun.net.httpserver.SimpleFileServer;
@@ -96,10 +98,9 @@ class ReleaseTest {
         for (Debian host : hosts) {
             host.write("/usr/local/share/ca-certificates/site.crt", certificate + "\n");
             on(host, "update-ca-certificates");
-            Await.until(
-                    "HTTPS",
-                    SOON,
-                    () -> host.run("curl", "-fs", HTTPS_URL + "/install.sh").ok());
+            waitFor("HTTPS", SOON)
+                    .until(() ->
+                            host.run("curl", "-fs", HTTPS_URL + "/install.sh").ok());
         }
     }
 
@@ -139,30 +140,27 @@ class ReleaseTest {
             on(host, "systemctl start holdfast");
             lab.awaitSoleOwner(first.host(), Router.VIP, SOON);
         }
-        Await.untilEqual(
-                "hosts in an ordinary user's status",
-                SOON,
-                () -> on(first, "setpriv --reuid=nobody --clear-groups holdfast")
-                        .lines()
-                        .filter(line -> line.matches("\\S+  .*  (MASTER|BACKUP)\\b.*"))
-                        .count(),
-                3L);
+        waitFor("hosts in an ordinary user's status", SOON)
+                .until(
+                        () -> on(first, "setpriv --reuid=nobody --clear-groups holdfast")
+                                .lines()
+                                .filter(line -> line.matches("\\S+  .*  (MASTER|BACKUP)\\b.*"))
+                                .count(),
+                        equalTo(3L));
         System.out.println("From nothing to an address on three hosts: "
                 + Duration.between(began, Instant.now()).toSeconds() + " s");
         Probe probe = new Probe(
                 lab.host("client"), Router.VIP, hosts.stream().map(Debian::host).toList());
         lab.closeWithLab(probe);
-        Await.until("an answer", SOON, () -> probe.currentResponder().isPresent());
+        waitFor("an answer", SOON).until(() -> probe.currentResponder().isPresent());
         Instant upgrade = Instant.now();
 
         offer(NEW);
         for (Debian host : hosts) {
             on(host, INSTALL);
             assertThat(on(host, "dpkg-query --show holdfast")).endsWith(NEW + "\n");
-            Await.until(
-                    "the upgraded host to stand by",
-                    SOON,
-                    () -> on(host, "cat /run/holdfast/state").contains("BACKUP")
+            waitFor("the upgraded host to stand by", SOON)
+                    .until(() -> on(host, "cat /run/holdfast/state").contains("BACKUP")
                             && lab.ownersOf(Router.VIP).size() == 1);
         }
 
@@ -324,7 +322,7 @@ class ReleaseTest {
         Probe probe = new Probe(
                 lab.host("client"), Router.VIP, hosts.stream().map(Debian::host).toList());
         lab.closeWithLab(probe);
-        Await.until("an answer", SOON, () -> probe.currentResponder().isPresent());
+        waitFor("an answer", SOON).until(() -> probe.currentResponder().isPresent());
         Instant began = Instant.now();
         assertThat(play(hosts, upgrade).orThrow().out()).containsPattern("(?s)(changed=1 .*){2}");
         hosts.forEach(host -> assertThat(on(host, "dpkg-query --show holdfast")).endsWith(NEW + "\n"));

@@ -1,6 +1,9 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.hamcrest.Matchers.equalTo;
+import static org.hamcrest.Matchers.notNullValue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.holdfast.lab.SwarmTrial.Setup;
@@ -40,7 +43,7 @@ class RepairsTest {
                     first.docker("node", "promote", survivor.host().name());
                     AgentProcess agent = trial.agent(survivor);
                     agent.awaitSwarmState("HAS_LEADER", SwarmTrial.RAFT);
-                    Await.until("two managers", SwarmTrial.RAFT, () -> SwarmCluster.reachableManagers(survivor) == 2);
+                    waitFor("two managers", SwarmTrial.RAFT).until(() -> SwarmCluster.reachableManagers(survivor) == 2);
                     Swarm.setAvailability(survivor, "m1", "pause");
                     Swarm.setAvailability(survivor, "w1", "pause");
                     Swarm.createWebService(
@@ -51,12 +54,11 @@ class RepairsTest {
                     first.kill();
                     trial.agent(worker).process().awaitLine("Holdfast is restarting Docker", REPAIR);
                     awaitAnother(worker, "db", before);
-                    Await.untilEqual(
-                            "missing answers",
-                            SwarmTrial.REJOIN,
-                            () -> ServiceClient.unanswered(
-                                    trial.cluster(), trial.cluster().workers()),
-                            List.of());
+                    waitFor("missing answers", SwarmTrial.REJOIN)
+                            .until(
+                                    () -> ServiceClient.unanswered(
+                                            trial.cluster(), trial.cluster().workers()),
+                                    equalTo(List.of()));
                     assertThat(worker.disruptiveActions()).hasSize(1);
                     assertThat(survivor.docker("volume", "ls", "--quiet")).isEmpty();
                 });
@@ -90,16 +92,13 @@ class RepairsTest {
                     recoveringManager.stop();
                     trial.powerOn(lost);
                     SwarmCluster.awaitLeader(lost, SwarmTrial.REJOIN);
-                    Await.untilEqual(
-                            "missing answers",
-                            SwarmTrial.REJOIN,
-                            () -> ServiceClient.unanswered(trial.cluster(), lost),
-                            List.of());
+                    waitFor("missing answers", SwarmTrial.REJOIN)
+                            .until(() -> ServiceClient.unanswered(trial.cluster(), lost), equalTo(List.of()));
                     trial.powerOn(List.of(recoveringManager));
                     trial.assertRecovered(Instant.now());
 
                     Instant start = Instant.now();
-                    Await.untilEqual("missing answers", REPAIR, () -> unanswered(trial), List.of());
+                    waitFor("missing answers", REPAIR).until(() -> unanswered(trial), equalTo(List.of()));
                     trial.took("restart-docker", start);
                 });
     }
@@ -117,10 +116,8 @@ class RepairsTest {
             engine.stop();
             // The kernel only frees Docker's own link a moment after Docker has exited.
             String add = "ip link add %s type vxlan id %d dstport 4789; ip -o link".formatted(name, vni);
-            Await.until(
-                    "the link " + name,
-                    SwarmTrial.SOON,
-                    () -> host.exec("sh", "-c", add).contains(name));
+            waitFor("the link " + name, SwarmTrial.SOON)
+                    .until(() -> host.exec("sh", "-c", add).contains(name));
             host.exec("ip", "link", "add", "vx-office", "type", "vxlan", "id", "7", "dstport", "4789");
             engine.restart(lab);
             engine.process().awaitLine("error creating vxlan interface: file exists", REPAIR);
@@ -154,10 +151,8 @@ class RepairsTest {
                             "node.hostname==m1",
                             "web");
                     Swarm.createWebService(master, "db", List.of("--constraint", "node.role==worker"));
-                    Await.until(
-                            "db to run",
-                            SwarmTrial.RAFT,
-                            () -> !containers(worker, "db").isEmpty());
+                    waitFor("db to run", SwarmTrial.RAFT)
+                            .until(() -> !containers(worker, "db").isEmpty());
                     awaitChecked(trial, trial.manager(1));
                     SwarmTrial.pass(SwarmTrial.SOON);
                     trial.manager(2).host().link().cut();
@@ -168,10 +163,8 @@ class RepairsTest {
 
                     worker.docker("rm", "--force", containers(worker, "db").getFirst());
 
-                    Await.until(
-                            "db to run again",
-                            REPAIR,
-                            () -> !containers(worker, "db").isEmpty());
+                    waitFor("db to run again", REPAIR)
+                            .until(() -> !containers(worker, "db").isEmpty());
                     trial.assertForces(1);
                 });
     }
@@ -255,7 +248,7 @@ class RepairsTest {
 
                     QuorumLoss.loseAndRecover(trial, List.of(trial.manager(1)));
 
-                    Await.until("the container to find its name", SwarmTrial.RAFT, found);
+                    waitFor("the container to find its name", SwarmTrial.RAFT).until(found::getAsBoolean);
                     awaitAnother(survivor, "slow", slow);
                     assertThat(survivor.docker("ps", "--format={{.Names}}")).doesNotContain("retired");
                     assertThat(survivor.disruptiveActions())
@@ -286,10 +279,8 @@ class RepairsTest {
             for (Dockerd engine : early) {
                 trial.agent(engine).restart();
                 // Docker answers only after it has waited 20 s for each container.
-                Await.until(
-                        "Docker to give up",
-                        REPAIR,
-                        () -> engine.get("/version").has("Version"));
+                waitFor("Docker to give up", REPAIR)
+                        .until(() -> engine.get("/version").has("Version"));
                 assertThat(runningOnOverlay(engine)).isEmpty();
             }
             trial.powerOn(List.of(trial.manager(2)));
@@ -297,11 +288,8 @@ class RepairsTest {
             // Containers are started newest first, so any that is started by mistake appears before the last expected
             // one.
             for (Dockerd engine : early) {
-                Await.untilEqual(
-                        "running containers",
-                        SwarmTrial.RAFT,
-                        () -> runningOnOverlay(engine),
-                        List.of("always", "unless-stopped"));
+                waitFor("running containers", SwarmTrial.RAFT)
+                        .until(() -> runningOnOverlay(engine), equalTo(List.of("always", "unless-stopped")));
             }
             trial.assertForces(0);
         });
@@ -321,13 +309,13 @@ class RepairsTest {
     }
 
     private static String awaitAnother(Dockerd engine, String service, String old) {
-        return Await.value(
-                "a new task of " + service,
-                SwarmTrial.RAFT,
-                () -> containers(engine, service).stream()
-                        .filter(id -> !id.equals(old))
-                        .findFirst()
-                        .orElse(null));
+        return waitFor("a new task of " + service, SwarmTrial.RAFT)
+                .until(
+                        () -> containers(engine, service).stream()
+                                .filter(id -> !id.equals(old))
+                                .findFirst()
+                                .orElse(null),
+                        notNullValue());
     }
 
     private static List<String> containers(Dockerd engine, String service) {
@@ -355,7 +343,7 @@ class RepairsTest {
         AgentProcess agent = trial.agent(trial.manager(1));
         Instant start = Instant.now();
         agent.process().awaitLine(logLine, REPAIR);
-        Await.untilEqual("missing answers", SwarmTrial.RAFT, () -> unanswered(trial), List.of());
+        waitFor("missing answers", SwarmTrial.RAFT).until(() -> unanswered(trial), equalTo(List.of()));
         trial.took(action, start);
         assertThat(agent.host()
                         .read("state/heal-journal.jsonl")

@@ -1,5 +1,7 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Polling.waitFor;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.MissingNode;
@@ -108,7 +110,7 @@ final class ReportForger implements AutoCloseable {
                 target.address()));
         victims.forEach(victim -> command.add(victim.name()));
         LabProcess process = worker.start("forger", command.toArray(String[]::new));
-        process.awaitLine(RECORDED, Await.LIMIT);
+        process.awaitLine(RECORDED, Polling.LIMIT);
         return new ReportForger(worker, victims, process);
     }
 
@@ -116,8 +118,8 @@ final class ReportForger implements AutoCloseable {
     void tell(Lie lie) {
         worker.write(LIE_FILE + ".new", lie.name());
         worker.exec("mv", LIE_FILE + ".new", LIE_FILE);
-        victims.forEach(victim -> process.awaitLine(delivered(lie, victim.name()), Await.LIMIT));
-        process.awaitLine(signed(lie), Await.LIMIT);
+        victims.forEach(victim -> process.awaitLine(delivered(lie, victim.name()), Polling.LIMIT));
+        process.awaitLine(signed(lie), Polling.LIMIT);
     }
 
     private static String signed(Lie lie) {
@@ -144,10 +146,10 @@ final class ReportForger implements AutoCloseable {
             }
             return NO_ANSWER;
         })) {
-            Await.until("the reports", Await.LIMIT, () -> recorded.keySet().containsAll(victims));
+            waitFor("the reports").until(() -> recorded.keySet().containsAll(victims));
         }
         System.out.println(RECORDED);
-        Await.until("the first lie", LosslessCluster.LIMIT.multipliedBy(3), () -> Files.exists(Path.of(LIE_FILE)));
+        waitFor("the first lie", LosslessCluster.LIMIT.multipliedBy(3)).until(() -> Files.exists(Path.of(LIE_FILE)));
 
         AtomicReference<Lie> current = new AtomicReference<>(readLie());
         Map<String, PeerChannel> channels = new LinkedHashMap<>();

@@ -1,7 +1,10 @@
 package dev.holdfast.lab;
 
-import static dev.holdfast.lab.Await.LIMIT;
+import static dev.holdfast.lab.Polling.LIMIT;
+import static dev.holdfast.lab.Polling.holdsFor;
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.hamcrest.Matchers.equalTo;
 
 import dev.holdfast.lab.AgentProcess.LaunchOptions;
 import java.time.Duration;
@@ -172,7 +175,7 @@ final class RouterPair {
     /** Waits until exactly these routers own the VIP. */
     void awaitOwners(String vip, Set<Rival> expected) {
         Set<Host> hosts = hosts(expected);
-        Await.untilEqual("the owners of " + vip, LIMIT, () -> Set.copyOf(lab.ownersOf(vip)), hosts);
+        waitFor("the owners of " + vip).until(() -> Set.copyOf(lab.ownersOf(vip)), equalTo(hosts));
     }
 
     /** Waits until exactly these routers own both VIPs. */
@@ -187,17 +190,15 @@ final class RouterPair {
     void assertOwnedBy(Set<Rival> expected, Duration time) {
         Instant since = Instant.now();
         Set<Host> hosts = hosts(expected);
-        Await.holdsFor("%s own the VIPs".formatted(hosts), time, () -> {
+        holdsFor("%s own the VIPs".formatted(hosts), time, () -> {
             for (String vip : VIPS) {
                 Set<Host> owners = Set.copyOf(lab.ownersOf(vip));
                 if (!hosts.containsAll(owners)) {
                     return false;
                 }
                 if (!owners.equals(hosts)) {
-                    Await.until(
-                            "the router that released " + vip + " to say that it slept",
-                            LIMIT,
-                            () -> hasStalled(since));
+                    waitFor("the router that released " + vip + " to say that it slept")
+                            .until(() -> hasStalled(since));
                 }
             }
             return true;
@@ -238,7 +239,7 @@ final class RouterPair {
      */
     void assertStableSince(Instant restored) {
         // Retry, because a machine that stalls the MASTER for Master_Down_Interval causes a legitimate failover.
-        Await.until("the VIPs to stop moving", STABLE_LIMIT, this::staysStable);
+        waitFor("the VIPs to stop moving", STABLE_LIMIT).until(this::staysStable);
         for (VipWatch watch : watches.values()) {
             assertThat(watch.longestOverlapSince(restored))
                     .as("two owners after the repair: %s", watch.ownerships())
@@ -259,11 +260,9 @@ final class RouterPair {
         // Ignore earlier events that a watch records late.
         Instant quiet = Instant.now().plus(NOISE);
         if (first.isHoldfast() || second.isHoldfast()) {
-            Await.until(
-                    "the first to send, and the second to receive, %d more advertisements from each family"
-                            .formatted(advertisements),
-                    LIMIT,
-                    () -> INSTANCES.stream()
+            waitFor("the first to send, and the second to receive, %d more advertisements from each family"
+                            .formatted(advertisements))
+                    .until(() -> INSTANCES.stream()
                             .allMatch(instance -> (!first.isHoldfast()
                                             || count(first, "holdfast_vrrp_advertisements_sent_total", instance)
                                                     >= sent.getOrDefault(instance, 0.0) + advertisements)
@@ -344,10 +343,8 @@ final class RouterPair {
     /** Waits until a router has logged a matching line after its first {@code since} lines. */
     static void awaitLogged(Rival rival, int since, String regex) {
         Pattern pattern = Pattern.compile(regex);
-        Await.until(
-                "%s to log \"%s\"".formatted(rival.host(), regex),
-                LIMIT,
-                () -> rival.process().linesFrom(since).stream()
+        waitFor("%s to log \"%s\"".formatted(rival.host(), regex))
+                .until(() -> rival.process().linesFrom(since).stream()
                         .anyMatch(line -> pattern.matcher(line.text()).find()));
     }
 

@@ -1,5 +1,6 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -234,10 +235,8 @@ class ScriptPrivilegesTest {
 
     private static List<String> awaitTable(Debian debian, String table) {
         String file = "/var/log/results/" + table;
-        Await.until(
-                "the results of " + table,
-                SOON,
-                () -> debian.run("test", "-e", file).ok());
+        waitFor("the results of " + table, SOON)
+                .until(() -> debian.run("test", "-e", file).ok());
         return debian.run("cat", file).out().lines().toList();
     }
 }

@@ -1,8 +1,8 @@
 package dev.holdfast.lab;
 
-import static dev.holdfast.lab.Await.LIMIT;
+import static dev.holdfast.lab.Polling.LIMIT;
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -146,9 +146,9 @@ class SeedConfigurationsTest {
             lab.awaitSoleOwner(winner, "172.26.100.100", LIMIT);
         }
         hosts.getLast().link().cut();
-        await().atMost(LIMIT).untilAsserted(() -> assertThat(provider).hasContent("ab"));
+        waitFor("the provider's calls").untilAsserted(() -> assertThat(provider).hasContent("ab"));
         hosts.getLast().link().restore();
-        await().atMost(LIMIT).untilAsserted(() -> assertThat(provider).hasContent("aba"));
+        waitFor("the provider's calls").untilAsserted(() -> assertThat(provider).hasContent("aba"));
     }
 
     @Test

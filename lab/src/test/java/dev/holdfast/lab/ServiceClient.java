@@ -1,5 +1,8 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Polling.waitFor;
+import static org.hamcrest.Matchers.equalTo;
+
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -45,7 +48,7 @@ final class ServiceClient implements AutoCloseable {
         awaitAllManagers(cluster, cluster.managers().getFirst(), SwarmTrial.RAFT);
         ServiceClient client = new ServiceClient(cluster);
         cluster.lab().closeWithLab(client);
-        Await.until("the page through " + Router.VIP, SwarmTrial.SOON, client.reader::lastReadSucceeded);
+        waitFor("the page through " + Router.VIP, SwarmTrial.SOON).until(client.reader::lastReadSucceeded);
         return client;
     }
 
@@ -53,15 +56,15 @@ final class ServiceClient implements AutoCloseable {
      * Waits until every node that the leader lists as available serves the page, and reaches all replicas of the second
      * service.
      *
-     * @throws LabException on a timeout, naming the hosts that failed
+     * @throws org.awaitility.core.ConditionTimeoutException on a timeout, naming the hosts that failed
      */
     void awaitAllManagers(Dockerd leader, Duration limit) {
         awaitAllManagers(cluster, leader, limit);
     }
 
     private static void awaitAllManagers(SwarmCluster cluster, Dockerd leader, Duration limit) {
-        Await.untilEqual(
-                "hosts that don't serve the whole page", limit, () -> failingHosts(cluster, leader), List.of());
+        waitFor("hosts that don't serve the whole page", limit)
+                .until(() -> failingHosts(cluster, leader), equalTo(List.of()));
     }
 
     private static List<String> failingHosts(SwarmCluster cluster, Dockerd leader) {

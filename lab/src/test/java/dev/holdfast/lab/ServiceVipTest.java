@@ -1,8 +1,10 @@
 package dev.holdfast.lab;
 
 import static dev.holdfast.lab.AgentCluster.VIP;
-import static dev.holdfast.lab.Await.LIMIT;
 import static dev.holdfast.lab.Examples.ADDRESS;
+import static dev.holdfast.lab.Polling.LIMIT;
+import static dev.holdfast.lab.Polling.holdsFor;
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
@@ -47,17 +49,15 @@ class ServiceVipTest {
         first.command("address", "allow", ADDRESS);
         awaitNameServer(a, client, lab);
         AgentProcess second = joined.add(b, "");
-        Await.until(
-                "two ready hosts",
-                LIMIT,
-                () -> second.metric("holdfast_service_vip_ready_hosts", "vip", ADDRESS, "service", "dns") == 2);
+        waitFor("two ready hosts")
+                .until(() -> second.metric("holdfast_service_vip_ready_hosts", "vip", ADDRESS, "service", "dns") == 2);
         a.docker("stop", Examples.awaitHealthy(a));
         awaitNameServer(b, client, lab);
         assertThat(lab.ownersOf(VIP)).containsExactly(a.host());
         assertThat(first.tryCommand("status").out()).contains(ADDRESS).doesNotContain("FAULT");
 
         first.command("address", "remove", ADDRESS);
-        Await.until("the VIP to be removed", LIMIT, () -> lab.ownersOf(ADDRESS).isEmpty());
+        waitFor("the VIP to be removed").until(() -> lab.ownersOf(ADDRESS).isEmpty());
     }
 
     @ParameterizedTest
@@ -95,7 +95,7 @@ class ServiceVipTest {
             lab.awaitSoleOwner(a.host(), address, LIMIT);
         }
         a.docker("kill", "-s", "HUP", "app");
-        Await.holdsFor(
+        holdsFor(
                 "a reload moves nothing",
                 Duration.ofSeconds(4),
                 () -> lab.ownersOf(address).equals(List.of(a.host())));
@@ -116,17 +116,14 @@ class ServiceVipTest {
         assertThat(client.exec("busybox", "nslookup", "-type=a", "nas.home.arpa.", ADDRESS))
                 .contains("192.168.1.20");
         String container = Examples.awaitHealthy(engine);
-        Await.until(
-                "the client in the log",
-                LIMIT,
-                () -> Command.run("docker", "-H", engine.url(), "logs", container)
+        waitFor("the client in the log")
+                .until(() -> Command.run("docker", "-H", engine.url(), "logs", container)
                         .err()
                         .contains("from " + client.address()));
     }
 
     private static void awaitStatus(AgentProcess agent, String text) {
-        Await.until(
-                text + " in the status", LIMIT, () -> agent.cluster().toString().contains(text));
+        waitFor(text + " in the status").until(() -> agent.cluster().toString().contains(text));
     }
 
     @Test
@@ -150,17 +147,14 @@ class ServiceVipTest {
         // The rival's containers also count as ready, and would keep the VIP on a host without nginx.
         manager.docker("service", "rm", "rival");
         site.engines()
-                .forEach(engine -> Await.until(
-                        "the rival to end",
-                        LIMIT,
-                        () -> engine.docker("ps", "-q", "--filter=name=rival").isBlank()));
+                .forEach(engine -> waitFor("the rival to end")
+                        .until(() ->
+                                engine.docker("ps", "-q", "--filter=name=rival").isBlank()));
 
         try (Browser browser = Browser.start(manager.host())) {
             browser.open("http://127.0.0.1:9651/");
-            Await.until(
-                    "the VIP on the page",
-                    LIMIT,
-                    () -> Stream.of(ADDRESS, Examples.NGINX, "m1, m2, w1")
+            waitFor("the VIP on the page")
+                    .until(() -> Stream.of(ADDRESS, Examples.NGINX, "m1, m2, w1")
                             .allMatch(browser.text("#addresses")::contains));
         }
 
@@ -204,12 +198,12 @@ class ServiceVipTest {
 
         preferred.terminate();
         preferred.restart();
-        Await.holdsFor("the VIP stays away", WATCH, () -> !preferred.log().contains("Entering MASTER"));
+        holdsFor("the VIP stays away", WATCH, () -> !preferred.log().contains("Entering MASTER"));
         manager.host().exec("sysctl", "-w", "net.ipv4.ip_forward=1");
         lab.awaitSoleOwner(manager.host(), VIP, LIMIT);
 
         List.of(manager.host(), worker).forEach(host -> host.exec("sysctl", "-w", "net.ipv4.ip_forward=0"));
-        Await.holdsFor(
+        holdsFor(
                 "a port that is dead everywhere moves nothing",
                 WATCH,
                 () -> lab.ownersOf(VIP).equals(List.of(manager.host())));

@@ -1,7 +1,9 @@
 package dev.holdfast.lab;
 
-import static dev.holdfast.lab.Await.LIMIT;
+import static dev.holdfast.lab.Polling.LIMIT;
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.hamcrest.Matchers.notNullValue;
 
 import dev.holdfast.lab.Router.Mode;
 import java.nio.file.Path;
@@ -51,12 +53,10 @@ class SideEffectsTest {
         String config = Router.of(mode, 100, a).holdfast(b, key, "");
         AgentProcess.start(a, Router.of(mode, 200, b).holdfast(a, key, ""));
         AgentProcess.start(b, config);
-        Await.until("two owners", LIMIT, () -> a.holds(Router.VIP) && b.holds(Router.VIP));
+        waitFor("two owners").until(() -> a.holds(Router.VIP) && b.holds(Router.VIP));
 
-        String remedy = Await.value(
-                "doctor to name NAT",
-                LIMIT,
-                () -> remedy(b, config, "advertisements-rewritten").orElse(null));
+        String remedy = waitFor("doctor to name NAT")
+                .until(() -> remedy(b, config, "advertisements-rewritten").orElse(null), notNullValue());
         List.of(a, b).forEach(host -> host.exec("sh", "-c", remedy.replace("sudo ", "")));
 
         lab.awaitSoleOwner(a, Router.VIP, LIMIT);
@@ -92,7 +92,7 @@ class SideEffectsTest {
             if (i > 0) {
                 a.exec("ip", "addr", "del", Router.VIP + "/24", "dev", "eth0");
             }
-            Await.until("the hook's route", LIMIT, () -> a.exec("ip", "route").contains("192.0.2.0/24"));
+            waitFor("the hook's route").until(() -> a.exec("ip", "route").contains("192.0.2.0/24"));
         }
     }
 

@@ -1,6 +1,7 @@
 package dev.holdfast.lab;
 
-import static dev.holdfast.lab.Await.LIMIT;
+import static dev.holdfast.lab.Polling.LIMIT;
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -38,10 +39,8 @@ class SignedAdvertisementsTest {
     }
 
     private static void awaitRefused(AgentProcess agent, String reason) {
-        Await.until(
-                reason + " on " + agent.host(),
-                LIMIT,
-                () -> agent.metric("holdfast_vrrp_rejected_total", "reason", reason) > 0);
+        waitFor(reason + " on " + agent.host())
+                .until(() -> agent.metric("holdfast_vrrp_rejected_total", "reason", reason) > 0);
     }
 
     @Test
@@ -137,10 +136,8 @@ class SignedAdvertisementsTest {
 
     private static void awaitHeard(AgentProcess agent, int advertisements) {
         double before = agent.metric("holdfast_vrrp_advertisements_received_total");
-        Await.until(
-                advertisements + " advertisements on " + agent.host(),
-                LIMIT,
-                () -> agent.metric("holdfast_vrrp_advertisements_received_total") >= before + advertisements);
+        waitFor(advertisements + " advertisements on " + agent.host())
+                .until(() -> agent.metric("holdfast_vrrp_advertisements_received_total") >= before + advertisements);
     }
 
     @ParameterizedTest
@@ -166,10 +163,8 @@ class SignedAdvertisementsTest {
         first.terminate();
         lab.awaitSoleOwner(b, Router.VIP, LIMIT);
         double heard = last.metric("holdfast_vrrp_advertisements_received_total");
-        Await.until(
-                "advertisements from keepalived",
-                LIMIT,
-                () -> last.metric("holdfast_vrrp_advertisements_received_total") > heard + 2);
+        waitFor("advertisements from keepalived")
+                .until(() -> last.metric("holdfast_vrrp_advertisements_received_total") > heard + 2);
 
         assertThat(last.metric("holdfast_vrrp_rejected_total")).isZero();
         assertThat(last.metric("holdfast_vrrp_transitions_total", "to", "MASTER"))

@@ -1,6 +1,9 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.hamcrest.Matchers.equalTo;
+import static org.hamcrest.Matchers.notNullValue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.holdfast.lab.shop.FailoverTool;
@@ -97,11 +100,9 @@ class SilentOutagesSoakTest {
         m2.docker("swarm", "leave", "--force");
         expectAlert("different-swarm/m2", LIMIT, "is in no Swarm", "Rejoin m2");
         m2.docker("swarm", "init", "--advertise-addr", m2.host().address());
-        Await.until(
-                "the new Swarm to be reported",
-                LIMIT,
-                () -> Machines.holdfast(m3.host(), "status").contains("m2 is in a different Swarm"));
-        Await.untilEqual("the only problem", LIMIT, this::rootCauses, List.of("different-swarm/m2"));
+        waitFor("the new Swarm to be reported", LIMIT)
+                .until(() -> Machines.holdfast(m3.host(), "status").contains("m2 is in a different Swarm"));
+        waitFor("the only problem", LIMIT).until(this::rootCauses, equalTo(List.of("different-swarm/m2")));
         softly.assertThat(machines.agent(m2).vrrpState("VI_1")).isEqualTo("FAULT");
         String status = Machines.holdfast(m3.host(), "status");
         System.out.println(status + Machines.holdfast(m2.host(), "status"));
@@ -110,7 +111,7 @@ class SilentOutagesSoakTest {
                 .doesNotContain("7946", "restart Docker");
 
         m1.docker("node", "demote", oldNode);
-        Await.until("the old node to be removed", LIMIT, () -> m1.dockerSucceeds("node", "rm", oldNode));
+        waitFor("the old node to be removed", LIMIT).until(() -> m1.dockerSucceeds("node", "rm", oldNode));
         m2.docker("swarm", "leave", "--force");
         Swarm.join(m1, m2, "manager");
         awaitNoProblems();
@@ -134,7 +135,7 @@ class SilentOutagesSoakTest {
     private void createService(Dockerd engine, String name) {
         String constraint = "--constraint=node.hostname==" + engine.host().name();
         Swarm.createWebService(m1, name, List.of("--endpoint-mode=dnsrr", "--network=net", constraint));
-        Await.until(name + " to run", LIMIT, () -> engine.docker("ps").contains(name + ".1."));
+        waitFor(name + " to run", LIMIT).until(() -> engine.docker("ps").contains(name + ".1."));
     }
 
     private static String addressOf(Dockerd engine, String name) {
@@ -147,14 +148,14 @@ class SilentOutagesSoakTest {
     private void expectAlert(String key, Duration limit, String... text) {
         Instant start = Instant.now();
         softly.assertThatCode(() -> {
-                    AlertReceiver.Message alert = Await.value(
-                            "an alert about " + key,
-                            limit,
-                            () -> notifications.stream()
-                                    .filter(message -> message.critical()
-                                            && message.firing().contains(key))
-                                    .findFirst()
-                                    .orElse(null));
+                    AlertReceiver.Message alert = waitFor("an alert about " + key, limit)
+                            .until(
+                                    () -> notifications.stream()
+                                            .filter(message -> message.critical()
+                                                    && message.firing().contains(key))
+                                            .findFirst()
+                                            .orElse(null),
+                                    notNullValue());
                     System.out.println("alert about " + key + " after " + start.until(Instant.now()));
                     assertThat(alert.text()).contains(text);
                 })
@@ -177,10 +178,8 @@ class SilentOutagesSoakTest {
 
     /** Also waits for the pending checks, which would otherwise find the next fault right away. */
     private void awaitNoProblems() {
-        Await.untilEqual("the problems", LIMIT, this::rootCauses, List.of());
-        Await.until(
-                "all checks to have run",
-                LIMIT,
-                () -> machines.agent(m1).cluster().path("measured").asBoolean());
+        waitFor("the problems", LIMIT).until(this::rootCauses, equalTo(List.of()));
+        waitFor("all checks to have run", LIMIT)
+                .until(() -> machines.agent(m1).cluster().path("measured").asBoolean());
     }
 }

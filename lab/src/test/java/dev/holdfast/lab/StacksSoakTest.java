@@ -1,5 +1,6 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.lab.SwarmTrial.Setup;
@@ -45,10 +46,8 @@ class StacksSoakTest {
             recoverAndAssertTasksStay(trial, List.of("paused"));
 
             for (String stack : List.of("cache", "grace", "shared")) {
-                Await.until(
-                        stack + " to run",
-                        SwarmTrial.REJOIN,
-                        () -> !(task(recoveringManager, stack) + task(worker, stack)).isEmpty());
+                waitFor(stack + " to run", SwarmTrial.REJOIN)
+                        .until(() -> !(task(recoveringManager, stack) + task(worker, stack)).isEmpty());
             }
             assertThat(task(recoveringManager, "tied") + task(worker, "tied")).isEmpty();
             assertThat(agent.status().toString()).doesNotContain("data-left-behind");
@@ -83,10 +82,8 @@ class StacksSoakTest {
             AgentProcess agent = trial.agent(trial.manager(1));
             prepare(trial);
             deploy(trial, "replicas");
-            Await.until(
-                    "the warning",
-                    SwarmTrial.RAFT,
-                    () -> agent.status().toString().contains("A recovery could not protect replicas_"));
+            waitFor("the warning", SwarmTrial.RAFT)
+                    .until(() -> agent.status().toString().contains("A recovery could not protect replicas_"));
             trial.manager(2).host().link().cut();
             agent.awaitRefusal("data-at-risk", SwarmTrial.REJOIN);
             trial.assertForces(0);
@@ -101,15 +98,13 @@ class StacksSoakTest {
         trial.manager(2).host().link().cut();
         recoveringManager.awaitForceCall(SwarmTrial.REJOIN);
         for (String stack : stacks) {
-            Await.until("a new task of " + stack, SwarmTrial.REJOIN, () -> {
+            waitFor("a new task of " + stack, SwarmTrial.REJOIN).until(() -> {
                 String now = task(recoveringManager, stack);
                 return !now.isEmpty() && !before.contains(now);
             });
         }
-        Await.until(
-                "the worker to be ready",
-                SwarmTrial.REJOIN,
-                () -> Swarm.nodes(recoveringManager).stream()
+        waitFor("the worker to be ready", SwarmTrial.REJOIN)
+                .until(() -> Swarm.nodes(recoveringManager).stream()
                         .anyMatch(node ->
                                 node.role().equals("worker") && node.state().equals("ready")));
         for (String stack : stacks) {
@@ -154,8 +149,8 @@ class StacksSoakTest {
     }
 
     private static String awaitTaskAfter(String previous, Dockerd manager) {
-        Await.until(
-                "the next task", SwarmTrial.RAFT, () -> !List.of("", previous).contains(task(manager, "paused")));
+        waitFor("the next task", SwarmTrial.RAFT)
+                .until(() -> !List.of("", previous).contains(task(manager, "paused")));
         return task(manager, "paused");
     }
 
@@ -163,8 +158,8 @@ class StacksSoakTest {
     private static void deploy(SwarmTrial trial, Dockerd home, List<String> stacks) {
         setOthers(trial, home, "pause");
         stacks.forEach(stack -> deploy(trial, stack));
-        stacks.forEach(stack -> Await.until(
-                stack + " to run", SwarmTrial.RAFT, () -> !task(home, stack).isEmpty()));
+        stacks.forEach(stack -> waitFor(stack + " to run", SwarmTrial.RAFT)
+                .until(() -> !task(home, stack).isEmpty()));
         setOthers(trial, home, "active");
     }
 
@@ -181,10 +176,8 @@ class StacksSoakTest {
     }
 
     private static void awaitWarning(AgentProcess agent, String stack) {
-        Await.until(
-                "the warning about " + stack,
-                SwarmTrial.RAFT,
-                () -> agent.status()
+        waitFor("the warning about " + stack, SwarmTrial.RAFT)
+                .until(() -> agent.status()
                         .path("problems")
                         .valueStream()
                         .anyMatch(problem -> problem.path("code").asText().equals("service-not-pinned")

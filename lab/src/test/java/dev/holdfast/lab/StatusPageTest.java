@@ -1,6 +1,8 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.hamcrest.Matchers.equalTo;
 
 import dev.holdfast.lab.Router.Mode;
 import java.time.Duration;
@@ -20,8 +22,8 @@ class StatusPageTest {
     private static final String EVIL = LyingAgent.EVIL;
 
     private static void awaitText(Browser browser, String selector, String... parts) {
-        Await.until(
-                selector + " to say " + String.join(", ", parts) + "; it says: " + browser.text(selector), SOON, () -> {
+        waitFor(selector + " to say " + String.join(", ", parts) + "; it says: " + browser.text(selector), SOON)
+                .until(() -> {
                     String text = browser.text(selector);
                     return Stream.of(parts).allMatch(text::contains);
                 });
@@ -52,10 +54,8 @@ class StatusPageTest {
         Instant cut = Instant.now();
         a.link().cut();
         watch.awaitTakenBy(b, cut, SOON);
-        Await.until(
-                "the page to be live from b",
-                Duration.ofSeconds(2),
-                () -> browser.text("#self").startsWith("on b")
+        waitFor("the page to be live from b", Duration.ofSeconds(2))
+                .until(() -> browser.text("#self").startsWith("on b")
                         && browser.text("#live").equals("Live"));
     }
 
@@ -107,8 +107,7 @@ class StatusPageTest {
         awaitText(browser, "#lost", "Connection lost at");
         agentB.restart();
         awaitText(browser, "#said", "VIP owner: a");
-        Await.until(
-                "the page to be live again", SOON, () -> browser.text("#live").equals("Live"));
+        waitFor("the page to be live again", SOON).until(() -> browser.text("#live"), equalTo("Live"));
         assertThat(browser.errors()).isEmpty();
     }
 }

@@ -1,6 +1,9 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Polling.holdsFor;
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.hamcrest.Matchers.equalTo;
 
 import dev.holdfast.lab.SwarmTrial.Setup;
 import java.time.Duration;
@@ -86,8 +89,8 @@ class SwarmMatrixSoakTest {
             Dockerd second = trial.manager(2);
             QuorumLoss.loseAndRecover(trial, List.of(trial.manager(1), second));
             Instant returned = second.host().link().restore();
-            Await.untilEqual(
-                    "the managers that m2 sees", SwarmTrial.REJOIN, () -> SwarmCluster.reachableManagers(second), 2);
+            waitFor("the managers that m2 sees", SwarmTrial.REJOIN)
+                    .until(() -> SwarmCluster.reachableManagers(second), equalTo(2));
             trial.took("manager again", returned);
             trial.assertRecovered(trial.manager(1).host().link().restore());
             trial.assertForces(1);
@@ -158,7 +161,7 @@ class SwarmMatrixSoakTest {
             preferred.host().exec("iptables", "-I", "OUTPUT", "-p", "tcp", "--dport", "2377", "-j", "REJECT");
             trial.powerOn(List.of(preferred));
             agent.awaitSwarmState("NO_LEADER", SwarmTrial.RAFT);
-            Await.holdsFor(
+            holdsFor(
                     "m2 to keep the VIP",
                     SwarmTrial.SOON,
                     () -> !preferred.host().holds(Router.VIP));
@@ -180,9 +183,9 @@ class SwarmMatrixSoakTest {
             trial.waitOutDelay();
             host.exec("iptables", "-I", "OUTPUT", "-p", "tcp", "--dport", "2377", "-j", "REJECT");
             host.link().plug();
-            Await.holdsFor("m2 to keep the VIP", SwarmTrial.SOON, () -> !host.holds(Router.VIP));
+            holdsFor("m2 to keep the VIP", SwarmTrial.SOON, () -> !host.holds(Router.VIP));
             trial.agent(trial.manager(2)).process().kill();
-            Await.until("m1 to take over", Duration.ofSeconds(5), () -> host.holds(Router.VIP));
+            waitFor("m1 to take over", Duration.ofSeconds(5)).until(() -> host.holds(Router.VIP));
             trial.agent(trial.manager(2)).restart();
             host.exec("iptables", "-D", "OUTPUT", "1");
             trial.assertRecovered(Instant.now());
@@ -208,10 +211,8 @@ class SwarmMatrixSoakTest {
             trial.configure(last, "heal.patience = 10m");
             Swarm.createSecret(recoveringManager, "later", "made after the force");
             trial.manager(2).host().link().restore();
-            Await.until(
-                    "m2 to drop its copy",
-                    SwarmTrial.REJOIN,
-                    () -> !trial.manager(2)
+            waitFor("m2 to drop its copy", SwarmTrial.REJOIN)
+                    .until(() -> !trial.manager(2)
                             .get("/info")
                             .at("/Swarm/ControlAvailable")
                             .asBoolean(true));
@@ -220,10 +221,8 @@ class SwarmMatrixSoakTest {
             trial.agent(trial.manager(2)).awaitSwarmState("WORKER", SwarmTrial.RAFT);
             trial.agent(trial.manager(2)).reload(withLowestPriority(trial.manager(2)));
             last.host().link().restore();
-            Await.until(
-                    "m3 to wait for the newer copy, or to force",
-                    SwarmTrial.REJOIN,
-                    () -> trial.cluster().forceCalls() > 1
+            waitFor("m3 to wait for the newer copy, or to force", SwarmTrial.REJOIN)
+                    .until(() -> trial.cluster().forceCalls() > 1
                             || trial.agent(last).command("status", "localhost").contains("newer-state-unreachable"));
             // Meanwhile, m2 may try to join m1 and end up broken. Its agent then needs two minutes to join again.
             SwarmTrial.pass(Duration.ofMinutes(1));
@@ -251,10 +250,8 @@ class SwarmMatrixSoakTest {
             Dockerd first = trial.manager(1);
             Dockerd second = trial.manager(2);
             QuorumLoss.loseAndRecover(trial, List.of(second));
-            Await.until(
-                    "m1 to finish the recovery",
-                    SwarmTrial.RAFT,
-                    () -> first.host().read("state/memory.json").matches("(?s).*\"epoch\" ?: ?1.*"));
+            waitFor("m1 to finish the recovery", SwarmTrial.RAFT)
+                    .until(() -> first.host().read("state/memory.json").matches("(?s).*\"epoch\" ?: ?1.*"));
             first.docker(
                     "node", "update", "--label-add", "disk=ssd", first.host().name());
             trial.agent(first).process().kill();
@@ -262,10 +259,8 @@ class SwarmMatrixSoakTest {
             QuorumLoss.awaitRecovery(trial, second, second.host().link().restore());
             trial.powerOn(List.of(first));
             SwarmCluster.awaitLeader(List.of(first), SwarmTrial.RAFT);
-            Await.until(
-                    "the label to prevent the merge",
-                    SwarmTrial.REJOIN,
-                    () -> trial.managers().stream()
+            waitFor("the label to prevent the merge", SwarmTrial.REJOIN)
+                    .until(() -> trial.managers().stream()
                             .anyMatch(engine -> trial.agent(engine)
                                     .tryCommand("status", "localhost")
                                     .out()
@@ -283,10 +278,9 @@ class SwarmMatrixSoakTest {
     void movesVipOffHungDockerAfterOneTimeout(Lab lab) throws Exception {
         run("the MASTER's engine hangs, with track.swarm", lab, Setup.of(3), trial -> {
             Dockerd master = trial.manager(1);
-            Await.until(
-                    "the tracker to be up",
-                    SwarmTrial.SOON,
-                    () -> trial.agent(master).command("status", "localhost").contains("swarm health: UP"));
+            waitFor("the tracker to be up", SwarmTrial.SOON)
+                    .until(() ->
+                            trial.agent(master).command("status", "localhost").contains("swarm health: UP"));
             master.pause();
             lab.awaitSoleOwner(trial.manager(2).host(), Router.VIP, Duration.ofSeconds(70));
             master.resume();
@@ -317,17 +311,13 @@ class SwarmMatrixSoakTest {
                             "-f");
                     setAvailability(master, master, "active");
                     AgentProcess agent = trial.agent(master);
-                    Await.until(
-                            "a warning",
-                            SwarmTrial.RAFT,
-                            () -> agent.tryCommand("status").out().contains("[port-not-at-vip]"));
+                    waitFor("a warning", SwarmTrial.RAFT)
+                            .until(() -> agent.tryCommand("status").out().contains("[port-not-at-vip]"));
                     assertThat(agent.tryCommand("status", "--json").out())
                             .contains("port 8088 of shop is published only on w1");
                     master.docker("service", "scale", "--detach", "shop=2");
-                    Await.until(
-                            "no warning",
-                            SwarmTrial.RAFT,
-                            () -> !agent.tryCommand("status").out().contains("[port-not-at-vip]"));
+                    waitFor("no warning", SwarmTrial.RAFT)
+                            .until(() -> !agent.tryCommand("status").out().contains("[port-not-at-vip]"));
                 });
     }
 
@@ -338,10 +328,8 @@ class SwarmMatrixSoakTest {
             trial.shareLoadWith(survivors.getLast());
             List<Dockerd> lost = trial.managersExcept(survivors);
             lost.forEach(engine -> engine.host().link().cut());
-            Await.until(
-                    "a forced recovery",
-                    SwarmTrial.REJOIN,
-                    () -> trial.cluster().forceCalls() > 0);
+            waitFor("a forced recovery", SwarmTrial.REJOIN)
+                    .until(() -> trial.cluster().forceCalls() > 0);
             SwarmCluster.awaitLeader(survivors, SwarmTrial.RAFT);
             SwarmTrial.pass(trial.recoveryDelay().plus(SwarmTrial.SOON));
             trial.assertForces(1);
@@ -360,10 +348,9 @@ class SwarmMatrixSoakTest {
             trial.agent(leaving).terminate();
             leaving.stop();
             leaving.host().link().cut();
-            Await.until(
-                    "m1 to expect m2 back",
-                    SwarmTrial.REJOIN,
-                    () -> trial.agent(survivor).command("status", "localhost").contains("was shut down"));
+            waitFor("m1 to expect m2 back", SwarmTrial.REJOIN)
+                    .until(() ->
+                            trial.agent(survivor).command("status", "localhost").contains("was shut down"));
             trial.waitOutDelay();
             leaving.host().link().restore();
             trial.powerOn(List.of(leaving));

@@ -1,6 +1,10 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Polling.holdsFor;
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.hamcrest.Matchers.equalTo;
+import static org.hamcrest.Matchers.notNullValue;
 
 import dev.holdfast.lab.SwarmCluster.Contents;
 import java.time.Duration;
@@ -87,18 +91,21 @@ final class SwarmTrial {
             ServiceClient.createServices(cluster.managers().getFirst());
             services.addAll(0, ServiceClient.SERVICES);
         }
-        this.before = Await.value("the Swarm to show all objects that were created", Await.LIMIT, () -> {
-            Contents made = Contents.of(cluster.managers().getFirst());
-            return made.equals(new Contents(
-                                    made.cluster(),
-                                    services,
-                                    List.of("password"),
-                                    List.of("settings"),
-                                    List.of("backend")))
-                            && !made.cluster().isEmpty()
-                    ? made
-                    : null;
-        });
+        this.before = waitFor("the Swarm to show all objects that were created")
+                .until(
+                        () -> {
+                            Contents made = Contents.of(cluster.managers().getFirst());
+                            return made.equals(new Contents(
+                                                    made.cluster(),
+                                                    services,
+                                                    List.of("password"),
+                                                    List.of("settings"),
+                                                    List.of("backend")))
+                                            && !made.cluster().isEmpty()
+                                    ? made
+                                    : null;
+                        },
+                        notNullValue());
         if (setup.proxies()) {
             cluster.engines().forEach(engine -> proxies.put(engine, EngineProxy.inFrontOf(engine, lab)));
         }
@@ -204,8 +211,8 @@ final class SwarmTrial {
         AgentCluster joined = new AgentCluster();
         cluster.engines().forEach(engine -> agents.put(engine, joined.add(engine.host(), config(engine, ""))));
         Dockerd first = cluster.managers().getFirst();
-        lab.awaitSoleOwner(first.host(), Router.VIP, Await.LIMIT);
-        cluster.managers().forEach(engine -> agent(engine).awaitSwarmState("HAS_LEADER", Await.LIMIT));
+        lab.awaitSoleOwner(first.host(), Router.VIP, Polling.LIMIT);
+        cluster.managers().forEach(engine -> agent(engine).awaitSwarmState("HAS_LEADER", Polling.LIMIT));
     }
 
     private String config(Dockerd engine, String swarm) {
@@ -244,7 +251,7 @@ final class SwarmTrial {
     void shareLoadWith(Dockerd engine) {
         secondMaster = engine;
         cluster.engines().forEach(each -> configure(each, ""));
-        lab.awaitSoleOwner(engine.host(), SECOND_VIP, Await.LIMIT);
+        lab.awaitSoleOwner(engine.host(), SECOND_VIP, Polling.LIMIT);
     }
 
     /** Replaces a host's IP address. */
@@ -311,10 +318,7 @@ final class SwarmTrial {
                     token = where.host().exec(words).replaceFirst("(?s).*--token (\\S+).*", "$1");
                 case String remove
                 when remove.startsWith("docker node rm") ->
-                    Await.until(
-                            "the old entry to be down",
-                            Await.LIMIT,
-                            () -> where.host().succeeds(words));
+                    waitFor("the old entry to be down").until(() -> where.host().succeeds(words));
                 default -> where.host().exec(words);
             }
         }
@@ -414,7 +418,7 @@ final class SwarmTrial {
 
     /** Lets time pass, for scenarios in which the duration itself is under test. */
     static void pass(Duration time) {
-        Await.holdsFor("time to pass", time, () -> true);
+        holdsFor("time to pass", time, () -> true);
     }
 
     /** Asserts the number of force calls, both in the Docker daemons' logs and in the agents' journals. */
@@ -447,7 +451,7 @@ final class SwarmTrial {
 
     /** Asserts that the Swarm still has its cluster ID and all of its original objects. */
     void assertKept(Dockerd leader) {
-        Await.untilEqual("what " + leader.host() + " has left", Await.LIMIT, () -> kept(Contents.of(leader)), "all");
+        waitFor("what " + leader.host() + " has left").until(() -> kept(Contents.of(leader)), equalTo("all"));
     }
 
     /**
@@ -455,9 +459,12 @@ final class SwarmTrial {
      * are listed.
      */
     List<String> services() {
-        return Await.value("a leader to list the services", Await.LIMIT, () -> {
-            List<String> names = Swarm.services(cluster.awaitAllManagers(Await.LIMIT));
-            return names.isEmpty() ? null : names;
-        });
+        return waitFor("a leader to list the services")
+                .until(
+                        () -> {
+                            List<String> names = Swarm.services(cluster.awaitAllManagers(Polling.LIMIT));
+                            return names.isEmpty() ? null : names;
+                        },
+                        notNullValue());
     }
 }

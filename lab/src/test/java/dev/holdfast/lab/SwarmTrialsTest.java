@@ -1,5 +1,6 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.lab.SwarmTrial.Setup;
@@ -30,11 +31,11 @@ class SwarmTrialsTest {
             Dockerd only = trial.manager(2);
             trial.powerOff();
             trial.powerOn(List.of(only));
-            Await.until("Docker to receive the force call", trial.bootLimit(), () -> only.forceCalls() == 1);
+            waitFor("Docker to receive the force call", trial.bootLimit()).until(() -> only.forceCalls() == 1);
             trial.agent(only).close();
             trial.agent(only).restart();
-            SwarmCluster.awaitLeader(List.of(only), Await.LIMIT);
-            trial.agent(only).awaitSwarmState("HAS_LEADER", Await.LIMIT);
+            SwarmCluster.awaitLeader(List.of(only), Polling.LIMIT);
+            trial.agent(only).awaitSwarmState("HAS_LEADER", Polling.LIMIT);
             trial.waitOutDelay();
             trial.assertForces(1);
             trial.assertKept(only);

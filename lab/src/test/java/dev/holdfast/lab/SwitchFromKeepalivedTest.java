@@ -1,5 +1,7 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Polling.holdsFor;
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -8,6 +10,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.awaitility.core.ConditionTimeoutException;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -58,10 +61,9 @@ class SwitchFromKeepalivedTest {
             host.run("rm", HOOK_LOG).orThrow();
         }
         for (Debian host : hosts) {
-            Await.until(
-                    "the agent to see the Swarm",
-                    SOON,
-                    () -> host.run("holdfast", "status", "localhost").out().contains("HAS_LEADER"));
+            waitFor("the agent to see the Swarm", SOON)
+                    .until(() ->
+                            host.run("holdfast", "status", "localhost").out().contains("HAS_LEADER"));
         }
         lab.awaitSoleOwner(first.host(), Router.VIP, SOON);
         assertThat(swarm.awaitAllManagers(SOON)).isEqualTo(first);
@@ -70,7 +72,7 @@ class SwitchFromKeepalivedTest {
 
         lab.awaitSoleOwner(second.host(), Router.VIP, SOON);
         SwarmCluster.awaitLeader(List.of(second, third), SOON);
-        Await.holdsFor("no forced recovery", Duration.ofSeconds(30), () -> swarm.forceCalls() == 0);
+        holdsFor("no forced recovery", Duration.ofSeconds(30), () -> swarm.forceCalls() == 0);
         first.host().link().plug();
         swarm.awaitAllManagers(RECOVERY_LIMIT);
         lab.awaitSoleOwner(first.host(), Router.VIP, RECOVERY_LIMIT);
@@ -79,18 +81,18 @@ class SwitchFromKeepalivedTest {
         // Holdfast postpones a recovery while all services are running, so start one on the hosts that will be lost.
         Swarm.setAvailability(third, "m3", "pause");
         Swarm.createService(third, "app", 1);
-        Await.until("app to run", SOON, () -> runsApp(first) || runsApp(second));
+        waitFor("app to run", SOON).until(() -> runsApp(first) || runsApp(second));
         Swarm.setAvailability(third, "m3", "active");
         SwarmCluster.Contents before = SwarmCluster.Contents.of(third);
-        Await.holdsFor("the agents to have time to see it", Duration.ofSeconds(20), () -> !runsApp(third));
+        holdsFor("the agents to have time to see it", Duration.ofSeconds(20), () -> !runsApp(third));
 
         first.host().link().unplug();
         second.host().link().unplug();
 
         lab.awaitSoleOwner(third.host(), Router.VIP, SOON);
         try {
-            Await.until("app to run on the last host", RECOVERY_LIMIT, () -> runsApp(third) && Swarm.leads(third));
-        } catch (LabException e) {
+            waitFor("app to run on the last host", RECOVERY_LIMIT).until(() -> runsApp(third) && Swarm.leads(third));
+        } catch (ConditionTimeoutException e) {
             throw new LabException(
                     hosts.getLast().run("holdfast", "status", "localhost").out(), e);
         }
@@ -126,16 +128,14 @@ class SwitchFromKeepalivedTest {
 
         engine.restart(lab);
         Swarm.ofManagers(List.of(engine));
-        Await.until(
-                "the agent to see the Swarm",
-                SOON,
-                () -> host.run("holdfast", "status", "localhost").out().contains("HAS_LEADER"));
+        waitFor("the agent to see the Swarm", SOON)
+                .until(() -> host.run("holdfast", "status", "localhost").out().contains("HAS_LEADER"));
         assertThat(host.run("journalctl", "--unit", "holdfast").out())
                 .contains("Entering MASTER")
                 .doesNotContain("Entering FAULT");
 
         engine.stop();
-        Await.until("the VIP to leave", SOON, () -> !host.host().holds(Router.VIP));
+        waitFor("the VIP to leave", SOON).until(() -> !host.host().holds(Router.VIP));
     }
 
     private static boolean runsApp(Dockerd engine) {

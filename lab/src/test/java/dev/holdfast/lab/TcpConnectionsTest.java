@@ -1,5 +1,6 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -41,10 +42,8 @@ class TcpConnectionsTest {
                     .as("nothing was received yet")
                     .isEmpty();
             accepted.getOutputStream().write(1);
-            Await.until(
-                    "the silence to grow",
-                    Await.LIMIT,
-                    () -> a.call(() -> TcpConnections.silencesTo(2377))
+            waitFor("the silence to grow")
+                    .until(() -> a.call(() -> TcpConnections.silencesTo(2377))
                                     .getOrDefault(raft.getAddress(), Duration.ZERO)
                                     .toMillis()
                             > 100);
@@ -53,10 +52,8 @@ class TcpConnectionsTest {
             b.link().cut();
             stalled.write(ByteBuffer.allocate(1));
             other.write(ByteBuffer.allocate(1));
-            Await.until(
-                    "both to stall",
-                    Await.LIMIT,
-                    () -> a.call(() -> TcpConnections.stalledTo(raft) && TcpConnections.stalledTo(web)));
+            waitFor("both to stall")
+                    .until(() -> a.call(() -> TcpConnections.stalledTo(raft) && TcpConnections.stalledTo(web)));
 
             assertThat(a.call(() -> TcpConnections.resetStalledTo(elsewhere))).isZero();
             assertThat(a.call(() -> TcpConnections.resetStalledTo(raft))).isOne();

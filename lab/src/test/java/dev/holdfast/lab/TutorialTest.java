@@ -1,6 +1,8 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.hamcrest.Matchers.equalTo;
 
 import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
@@ -53,16 +55,13 @@ class TutorialTest {
                 assertThat(messages).anyMatch(text -> text.contains("reach this receiver"));
                 messages.clear();
                 host(step.group("host")).host().link().unplug();
-                Await.until(
-                        "a message about the move",
-                        SOON,
-                        () -> messages.stream().anyMatch(text -> text.contains("192.168.1.70 failed over to cube02")));
+                waitFor("a message about the move", SOON)
+                        .until(() -> messages.stream()
+                                .anyMatch(text -> text.contains("192.168.1.70 failed over to cube02")));
             } else {
                 host(step.group("host")).host().link().plug();
-                Await.until(
-                        "the host to be back in the Swarm",
-                        SOON,
-                        () -> host("cube01").run("docker", "node", "ls").ok()
+                waitFor("the host to be back in the Swarm", SOON)
+                        .until(() -> host("cube01").run("docker", "node", "ls").ok()
                                 && host("cube03")
                                         .run("holdfast", "status", "--check")
                                         .ok());
@@ -84,13 +83,12 @@ class TutorialTest {
         if (where.equals("# on your computer")) {
             for (String command : commands) {
                 String expected = command.substring(command.indexOf("# ") + 2);
-                Await.untilEqual(
-                        command,
-                        SOON,
-                        () -> computer.run("timeout", "3", "sh", "-c", command)
-                                .out()
-                                .strip(),
-                        expected);
+                waitFor(command, SOON)
+                        .until(
+                                () -> computer.run("timeout", "3", "sh", "-c", command)
+                                        .out()
+                                        .strip(),
+                                equalTo(expected));
             }
             return;
         }

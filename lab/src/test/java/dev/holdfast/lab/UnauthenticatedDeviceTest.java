@@ -1,5 +1,6 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -110,10 +111,8 @@ class UnauthenticatedDeviceTest {
             for (String path : List.of("hosts", "goodbye", "probe")) {
                 assertThat(agent.httpStatus("/api/v1/" + path)).isEqualTo(404);
             }
-            Await.until(
-                    "its advertisements and its certificate to be rejected",
-                    SwarmTrial.RAFT,
-                    () -> agent.metric("holdfast_vrrp_rejected_total", "reason", "hmac_missing") > 0
+            waitFor("its advertisements and its certificate to be rejected", SwarmTrial.RAFT)
+                    .until(() -> agent.metric("holdfast_vrrp_rejected_total", "reason", "hmac_missing") > 0
                             && agent.status().at("/peers/refused/wrong-token").asInt() > 0);
         }
         return asked;

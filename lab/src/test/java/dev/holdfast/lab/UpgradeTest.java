@@ -1,6 +1,8 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.hamcrest.Matchers.equalTo;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
@@ -53,7 +55,7 @@ class UpgradeTest {
         setUpOldCluster(swarm, RELEASES.resolve(release + ".deb"));
         pinDatabaseAndLoseItsHost(swarm);
         Swarm.createService(manager, "broken", List.of("--constraint=node.labels.ssd==yes"), "sleep", "9999");
-        Await.until("the alert about the service", LIMIT, () -> countAlerts(AlertReceiver.Message::firing) > 0);
+        waitFor("the alert about the service", LIMIT).until(() -> countAlerts(AlertReceiver.Message::firing) > 0);
         Debian first = hosts.getFirst();
         Command.run(
                         "cp",
@@ -71,7 +73,7 @@ class UpgradeTest {
         Path current = buildCurrent(lab);
         for (Debian host : hosts.reversed()) {
             install(host, current);
-            Await.until("the new agent on " + host.host(), LIMIT, () -> isConnected(host));
+            waitFor("the new agent on " + host.host(), LIMIT).until(() -> isConnected(host));
             SwarmTrial.pass(Duration.ofSeconds(20));
             for (Debian each : hosts) {
                 assertThat(settingsOf(each))
@@ -98,10 +100,8 @@ class UpgradeTest {
         hosts.forEach(host -> System.out.println(on(host, "journalctl --unit holdfast | grep -E 'broken|Starting'")));
         manager.docker("node", "update", "--label-add=ssd=yes", "m1");
         // If the problem seemed to end and return during the upgrade, its alert stays open for five more minutes.
-        Await.until(
-                "the old alert to be resolved",
-                LIMIT.multipliedBy(2),
-                () -> countAlerts(AlertReceiver.Message::resolved) > 0);
+        waitFor("the old alert to be resolved", LIMIT.multipliedBy(2))
+                .until(() -> countAlerts(AlertReceiver.Message::resolved) > 0);
         System.out.println("Notifications since the upgrade from " + release + " began: "
                 + messages.stream().map(AlertReceiver.Message::title).toList());
     }
@@ -144,7 +144,7 @@ class UpgradeTest {
             swarm.lab().awaitSoleOwner(hosts.getFirst().host(), Router.VIP, LIMIT);
         }
         Debian first = hosts.getFirst();
-        Await.until("the agents to connect", LIMIT, () -> isConnected(first));
+        waitFor("the agents to connect", LIMIT).until(() -> isConnected(first));
         set(first, "policy", "manual");
         set(hosts.getLast(), "witnesses", WITNESSES);
         set(first, "alerts", AlertReceiver.URL);
@@ -152,10 +152,8 @@ class UpgradeTest {
 
     /** Retries, because the command gives an agent that has just started only five seconds. */
     private static void set(Debian host, String key, String value) {
-        Await.until(
-                "the " + key + " to be set",
-                LIMIT,
-                () -> host.run("holdfast", "set", key, value).ok());
+        waitFor("the " + key + " to be set", LIMIT)
+                .until(() -> host.run("holdfast", "set", key, value).ok());
     }
 
     /** Makes the agents pause and activate a node, which fills a journal. */
@@ -164,9 +162,9 @@ class UpgradeTest {
         Dockerd home = swarm.managers().getLast();
         Swarm.createService(
                 manager, "db", List.of("--constraint=node.hostname==m3", "--mount=src=db,dst=/data"), "sleep", "9999");
-        Await.until("db to run", LIMIT, () -> !home.get("/containers/json").isEmpty());
+        waitFor("db to run", LIMIT).until(() -> !home.get("/containers/json").isEmpty());
         manager.docker("service", "update", "--detach", "--constraint-rm=node.hostname==m3", "db");
-        Await.until("db to be pinned", LIMIT, () -> {
+        waitFor("db to be pinned", LIMIT).until(() -> {
             var _ = hosts.getFirst().run("holdfast", "pin", "--all", "--yes");
             return manager.get("/services/db")
                     .at("/Spec/TaskTemplate/Placement")
@@ -180,11 +178,8 @@ class UpgradeTest {
     }
 
     private static void awaitAvailability(Dockerd manager, String availability) {
-        Await.untilEqual(
-                "the availability of m3",
-                LIMIT,
-                () -> manager.get("/nodes/m3").at("/Spec/Availability").asText(),
-                availability);
+        waitFor("the availability of m3", LIMIT)
+                .until(() -> manager.get("/nodes/m3").at("/Spec/Availability").asText(), equalTo(availability));
     }
 
     /** Damages each file in turn while no other agent is running. In the end, the others restore the settings. */
@@ -214,16 +209,13 @@ class UpgradeTest {
                 first,
                 "systemctl stop holdfast && cp -a /intact/. %1$s && : >%1$s/members && systemctl start holdfast"
                         .formatted(STATE));
-        Await.until(
-                "the alert about the damaged file",
-                LIMIT,
-                () -> messages.stream().anyMatch(message -> message.firing().contains("settings-unreliable/members")));
+        waitFor("the alert about the damaged file", LIMIT)
+                .until(() -> messages.stream()
+                        .anyMatch(message -> message.firing().contains("settings-unreliable/members")));
         hosts.forEach(host -> on(host, "systemctl start holdfast"));
-        Await.untilEqual("the restored settings", LIMIT, () -> settingsOf(first), settings);
-        Await.until(
-                "the problem to end",
-                LIMIT,
-                () -> !on(first, "holdfast status --json").contains("settings-unreliable"));
+        waitFor("the restored settings", LIMIT).until(() -> settingsOf(first), equalTo(settings));
+        waitFor("the problem to end", LIMIT)
+                .until(() -> !on(first, "holdfast status --json").contains("settings-unreliable"));
     }
 
     private static Path buildCurrent(Lab lab) {

@@ -1,7 +1,9 @@
 package dev.holdfast.lab;
 
-import static dev.holdfast.lab.Await.LIMIT;
+import static dev.holdfast.lab.Polling.LIMIT;
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.hamcrest.Matchers.equalTo;
 
 import dev.holdfast.lab.Router.Mode;
 import java.util.List;
@@ -25,20 +27,13 @@ class ViewsAgreeTest {
     private static void assertAllViewsReport(List<AgentProcess> agents, String... problems) {
         AgentProcess asked = agents.getFirst();
         Set<String> expected = Set.of(problems);
-        Await.untilEqual(
-                "the page",
-                LIMIT,
-                () -> Set.copyOf(asked.cluster().path("problems").findValuesAsText("code")),
-                expected);
+        waitFor("the page")
+                .until(() -> Set.copyOf(asked.cluster().path("problems").findValuesAsText("code")), equalTo(expected));
 
-        Await.untilEqual(
-                "one entry for one fault",
-                LIMIT,
-                () -> asked.cluster().path("problems").size(),
-                Math.min(1, problems.length));
-        Await.untilEqual("status", LIMIT, () -> codes(PRINTED, asked.command("status", "--verbose")), expected);
-        Await.untilEqual(
-                "doctor", LIMIT, () -> codes(PRINTED, asked.tryCommand("doctor").out()), expected);
+        waitFor("one entry for one fault")
+                .until(() -> asked.cluster().path("problems").size(), equalTo(Math.min(1, problems.length)));
+        waitFor("status").until(() -> codes(PRINTED, asked.command("status", "--verbose")), equalTo(expected));
+        waitFor("doctor").until(() -> codes(PRINTED, asked.tryCommand("doctor").out()), equalTo(expected));
     }
 
     private static Set<String> codes(Pattern pattern, String text) {
@@ -86,19 +81,15 @@ class ViewsAgreeTest {
                 hostA, Router.of(Mode.V2_PASS, 200).holdfast(hostA) + AgentCluster.sameSecret(hostA));
         AgentProcess b = AgentProcess.start(hostB, configB.replace("\"1161\"", "wrong"));
         Supplier<List<String>> problems = () -> a.cluster().path("problems").findValuesAsText("code");
-        Await.until(
-                "two MASTERs and the reason",
-                LIMIT,
-                () -> problems.get().containsAll(List.of("two-masters", "advertisements-rejected")));
+        waitFor("two MASTERs and the reason")
+                .until(() -> problems.get().containsAll(List.of("two-masters", "advertisements-rejected")));
 
         b.reload(configB);
         b.awaitVrrpState(Router.INSTANCE, "BACKUP", LIMIT);
         hostB.exec("iptables", "-A", "INPUT", "-i", "eth0", "-p", "tcp", "--dport", "9652", "-j", "DROP");
 
-        Await.until(
-                "the firewall to be named",
-                LIMIT,
-                () -> a.cluster().path("problems").toString().contains("Its heartbeats still arrive"));
+        waitFor("the firewall to be named")
+                .until(() -> a.cluster().path("problems").toString().contains("Its heartbeats still arrive"));
         assertThat(problems.get()).doesNotContain("no-failover-target");
     }
 

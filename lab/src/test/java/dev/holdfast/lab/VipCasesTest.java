@@ -2,6 +2,8 @@ package dev.holdfast.lab;
 
 import static dev.holdfast.lab.AgentCluster.VIP;
 import static dev.holdfast.lab.Examples.ADDRESS;
+import static dev.holdfast.lab.Polling.holdsFor;
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -67,15 +69,13 @@ class VipCasesTest {
     }
 
     private void awaitStatus(String text) {
-        Await.until(
-                text + " in the status", SOON, () -> first.cluster().toString().contains(text));
+        waitFor(text + " in the status", SOON)
+                .until(() -> first.cluster().toString().contains(text));
     }
 
     private void awaitBothReady() {
-        Await.until(
-                "two ready hosts",
-                SOON,
-                () -> second.metric("holdfast_service_vip_ready_hosts", "vip", ADDRESS, "service", "dns") == 2);
+        waitFor("two ready hosts", SOON)
+                .until(() -> second.metric("holdfast_service_vip_ready_hosts", "vip", ADDRESS, "service", "dns") == 2);
     }
 
     @Test
@@ -88,7 +88,7 @@ class VipCasesTest {
                 .forEach(engine ->
                         Examples.compose(engine, "exec -T dns busybox sh -c 'mkdir -p /tmp; touch /tmp/sick'"));
         awaitStatus("The health check of dns is failing on every host");
-        Await.holdsFor("the VIP answers", PROMPTLY, this::resolves);
+        holdsFor("the VIP answers", PROMPTLY, this::resolves);
 
         up(a, file("both_recreated"));
         up(b, file("both_recreated"));
@@ -111,8 +111,7 @@ class VipCasesTest {
                             "-c",
                             "kill -STOP $0; sleep 1.5; kill -CONT $0",
                             Long.toString(first.process().pid()));
-            Await.holdsFor(
-                    "the VIP stays", Duration.ofSeconds(2), () -> a.host().holds(ADDRESS));
+            holdsFor("the VIP stays", Duration.ofSeconds(2), () -> a.host().holds(ADDRESS));
         }
         assertThat(second.log()).doesNotContain("Entering MASTER");
 
@@ -120,7 +119,7 @@ class VipCasesTest {
         lab.awaitSoleOwner(b.host(), VIP, SOON);
         lab.awaitSoleOwner(b.host(), ADDRESS, SOON);
         a.host().link().plug();
-        Await.holdsFor(
+        holdsFor(
                 "the VIPs do not return to a",
                 Duration.ofSeconds(20),
                 () -> !a.host().holds(VIP) && !a.host().holds(ADDRESS));
@@ -135,8 +134,7 @@ class VipCasesTest {
         b.docker("run", "-d", "--publish=80:80", "--stop-signal=KILL", "labeled", "/bin/busybox", "httpd", "-f");
         awaitStatus("Port 53 is not published at the VIP");
         awaitStatus("is inherited from its image");
-        Await.holdsFor(
-                "no host owns the VIP", PROMPTLY, () -> lab.ownersOf(ADDRESS).isEmpty());
+        holdsFor("no host owns the VIP", PROMPTLY, () -> lab.ownersOf(ADDRESS).isEmpty());
 
         // The DNS how-to recommends this form, so that containers on the VIP's owner get their replies over UDP.
         b.host().exec("sysctl", "-w", "net.ipv4.ip_nonlocal_bind=1");
@@ -212,15 +210,15 @@ class VipCasesTest {
                   connector: echo
                   options: { kickolduser: true }
                 """);
-        Await.until(
-                "ser2net", SOON, () -> client.succeeds("busybox", "nc", a.host().address(), "20108", "-e", "true"));
-        Await.until("Mosquitto", SOON, () -> mosquittoLog().contains("running"));
+        waitFor("ser2net", SOON)
+                .until(() -> client.succeeds("busybox", "nc", a.host().address(), "20108", "-e", "true"));
+        waitFor("Mosquitto", SOON).until(() -> mosquittoLog().contains("running"));
         try (Socket session = client.call(() -> new Socket(a.host().address(), 20108))) {
             session.setSoTimeout((int) SOON.toMillis());
             for (String port : List.of("1883", "20108")) {
                 a.host().exec("iptables", "-I", "DOCKER-USER", "-p", "tcp", "--syn", "--dport", port);
             }
-            Await.until("twenty probes of each port", SOON, () -> packetsOfRule(1) >= 20 && packetsOfRule(2) >= 20);
+            waitFor("twenty probes of each port", SOON).until(() -> packetsOfRule(1) >= 20 && packetsOfRule(2) >= 20);
             session.getOutputStream().write('x');
             assertThat(session.getInputStream().read()).isEqualTo('x');
             assertThat(mosquittoLog()).doesNotContain("New connection", "Client");
@@ -231,7 +229,7 @@ class VipCasesTest {
                 assertThat(session.getInputStream().read())
                         .as("the end of the first session")
                         .isEqualTo(-1);
-                Await.until("Mosquitto's log line", SOON, () -> mosquittoLog().contains("New connection"));
+                waitFor("Mosquitto's log line", SOON).until(() -> mosquittoLog().contains("New connection"));
             }
         }
     }

@@ -2,6 +2,8 @@ package dev.holdfast.lab;
 
 import static dev.holdfast.lab.AgentCluster.VIP;
 import static dev.holdfast.lab.Examples.ADDRESS;
+import static dev.holdfast.lab.Polling.holdsFor;
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
@@ -46,7 +48,7 @@ class VipFollowsProxyTest {
 
     private void awaitPort(String address, int port, Duration limit) {
         String url = "http://" + address + ":" + port + "/";
-        Await.until(url, limit, () -> cluster.gateway().succeeds("curl", "-s", "-m", "0.5", "--noproxy", "*", url));
+        waitFor(url, limit).until(() -> cluster.gateway().succeeds("curl", "-s", "-m", "0.5", "--noproxy", "*", url));
     }
 
     private void assertNoVipWarning() {
@@ -68,7 +70,7 @@ class VipFollowsProxyTest {
         deployOn(edge, "proxy", 80);
         awaitPort(VIP, 80, PROMPTLY);
         deployOn(manager, "dns", 53, "--mode=global");
-        Await.holdsFor("the VIP stays", WATCH, () -> edge.host().holds(VIP));
+        holdsFor("the VIP stays", WATCH, () -> edge.host().holds(VIP));
         assertNoVipWarning();
 
         agent.terminate();
@@ -77,7 +79,7 @@ class VipFollowsProxyTest {
         awaitPort(VIP, 80, PROMPTLY);
 
         edge.stop();
-        Await.until("the VIP to leave", SOON, () -> !edge.host().holds(VIP));
+        waitFor("the VIP to leave", SOON).until(() -> !edge.host().holds(VIP));
         edge.relaunch(lab);
         awaitPort(edge.host().address(), 80, SOON);
         awaitPort(VIP, 80, PROMPTLY);
@@ -85,10 +87,11 @@ class VipFollowsProxyTest {
         // Simulate a reboot that lasts until the other hosts' priority penalty has expired.
         agent.terminate();
         edge.stop();
-        Await.until(
-                "the penalty to end",
-                SOON,
-                () -> !agents.getFirst().status().toString().contains("another host is better able to serve the VIP"));
+        waitFor("the penalty to end", SOON)
+                .until(() -> !agents.getFirst()
+                        .status()
+                        .toString()
+                        .contains("another host is better able to serve the VIP"));
         edge.relaunch(lab);
         agent.restart();
         agent.process().awaitLine("Peers: listening", SOON);
@@ -121,8 +124,7 @@ class VipFollowsProxyTest {
 
         Examples.compose(edge, "up -d --force-recreate");
         Examples.compose(edge, "stop");
-        Await.holdsFor(
-                "the VIP stays, without an error", WATCH, () -> edge.host().holds(VIP) && !isProxyReported());
+        holdsFor("the VIP stays, without an error", WATCH, () -> edge.host().holds(VIP) && !isProxyReported());
         assertThat(agent.log()).doesNotContain("proxy-stopped");
         Examples.compose(edge, "down");
 
@@ -137,16 +139,17 @@ class VipFollowsProxyTest {
 
         runProxy(edge, "caddy", "--restart=no");
         edge.docker("exec", "-d", "caddy", "/bin/busybox", "touch", "/crash");
-        Await.until("the crash to be reported", SOON, this::isProxyReported);
+        waitFor("the crash to be reported", SOON).until(this::isProxyReported);
         edge.docker("start", "caddy");
-        Await.until("the error to end", SOON, () -> !isProxyReported());
+        waitFor("the error to end", SOON).until(() -> !isProxyReported());
 
         agent.terminate();
         edge.restart(lab);
         agent.restart();
-        Await.until("the proxy that a power failure has stopped to be reported", SOON, this::isProxyReported);
+        waitFor("the proxy that a power failure has stopped to be reported", SOON)
+                .until(this::isProxyReported);
         edge.docker("rm", "caddy");
-        Await.until("the error to end", SOON, () -> !isProxyReported());
+        waitFor("the error to end", SOON).until(() -> !isProxyReported());
     }
 
     /** Runs a standalone web server that exits when the file /crash appears, and waits until it answers at the VIP. */
@@ -162,7 +165,7 @@ class VipFollowsProxyTest {
     private static void reboot(Dockerd engine, AgentProcess agent, Lab lab) {
         agent.terminate();
         engine.stop();
-        Await.until("the VIP to leave", SOON, () -> !engine.host().holds(VIP));
+        waitFor("the VIP to leave", SOON).until(() -> !engine.host().holds(VIP));
         engine.relaunch(lab);
         engine.awaitAnswer();
         agent.restart();
@@ -181,7 +184,7 @@ class VipFollowsProxyTest {
         deployOn(manager, "dns1", 53, "--container-label=holdfast.address=" + ADDRESS);
         lab.awaitSoleOwner(manager.host(), ADDRESS, SOON);
         deployOn(second, "dns2", 53, "--container-label=holdfast.address=" + ADDRESS);
-        Await.holdsFor("the VIP stays", WATCH, () -> manager.host().holds(ADDRESS));
+        holdsFor("the VIP stays", WATCH, () -> manager.host().holds(ADDRESS));
         assertNoVipWarning();
 
         manager.host().link().unplug();

@@ -1,11 +1,13 @@
 package dev.holdfast.lab;
 
-import static dev.holdfast.lab.Await.LIMIT;
+import static dev.holdfast.lab.Polling.LIMIT;
+import static dev.holdfast.lab.Polling.waitFor;
 import static dev.holdfast.lab.RouterPair.VIP_4;
 import static dev.holdfast.lab.RouterPair.VIP_6;
 import static dev.holdfast.lab.RouterPair.awaitLogged;
 import static dev.holdfast.lab.RouterPair.logLength;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.hamcrest.Matchers.equalTo;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.holdfast.lab.RouterPair.Program;
@@ -39,10 +41,9 @@ class VipLifecycleTest {
         RouterPair.VIPS.forEach(vip -> lab.awaitSoleOwner(a, vip, LIMIT));
         // Six advertisements outlast the VIP's lifetime, so the VIP would be gone if the agent did not renew it.
         double sent = agent.metric("holdfast_vrrp_advertisements_sent_total", "vrrp_instance", "VI_4");
-        Await.until(
-                "six more advertisements",
-                LIMIT,
-                () -> agent.metric("holdfast_vrrp_advertisements_sent_total", "vrrp_instance", "VI_4") >= sent + 6);
+        waitFor("six more advertisements")
+                .until(() ->
+                        agent.metric("holdfast_vrrp_advertisements_sent_total", "vrrp_instance", "VI_4") >= sent + 6);
         assertThat(watches).allSatisfy(watch -> assertThat(watch.ownerships()).hasSize(1));
 
         Instant alive = Instant.now();
@@ -50,10 +51,8 @@ class VipLifecycleTest {
         agent.process().awaitExit(LIMIT);
         Instant dead = Instant.now();
         for (VipWatch watch : watches) {
-            Await.until(
-                    "the VIP to expire",
-                    LIMIT,
-                    () -> watch.ownerships().getLast().to().isPresent());
+            waitFor("the VIP to expire")
+                    .until(() -> watch.ownerships().getLast().to().isPresent());
             // Allow some slack, because the kernel only checks for expired addresses a few times a second.
             assertThat(watch.ownerships().getLast().to().orElseThrow())
                     .isBetween(alive.plusSeconds(1), dead.plusMillis(4_500));
@@ -81,8 +80,7 @@ class VipLifecycleTest {
             awaitLogged(rival, logStart, "WARN +\\(VI_4\\) VIP conflict: 10\\.77\\.0\\.100" + advice);
             awaitLogged(rival, logStart, "WARN +\\(VI_6\\) VIP conflict: fd00:77::100" + advice);
             // The agent caches its pages for up to half a second.
-            Await.untilEqual(
-                    "the conflicts in the status", LIMIT, () -> conflicts(rival).size(), 2);
+            waitFor("the conflicts in the status").until(() -> conflicts(rival).size(), equalTo(2));
             assertThat(conflicts(rival))
                     .allSatisfy(conflict ->
                             assertThat(conflict.path("mac").asText()).isEqualTo(mac))
@@ -102,12 +100,9 @@ class VipLifecycleTest {
         awaitLogged(routers.first(), firstLogStart, "\\(VI_4\\) VIP conflict resolved");
         awaitLogged(routers.first(), firstLogStart, "\\(VI_6\\) VIP conflict resolved");
         for (Rival rival : both) {
-            Await.untilEqual("the conflicts in the status", LIMIT, () -> conflicts(rival), List.of());
-            Await.untilEqual(
-                    "the conflicts in the metrics",
-                    LIMIT,
-                    () -> rival.agent().metric("holdfast_vrrp_conflicting_vips"),
-                    0.0);
+            waitFor("the conflicts in the status").until(() -> conflicts(rival), equalTo(List.of()));
+            waitFor("the conflicts in the metrics")
+                    .until(() -> rival.agent().metric("holdfast_vrrp_conflicting_vips"), equalTo(0.0));
         }
         routers.stop();
     }
@@ -141,10 +136,8 @@ class VipLifecycleTest {
                 writer.write("addr del " + VIP_4 + "/24 dev eth0\n");
                 writer.flush();
                 int round = i;
-                Await.until(
-                        "the VIP to be restored",
-                        LIMIT,
-                        () -> routers.ownerships(VIP_4).size() > round + 1 && host.holds(VIP_4));
+                waitFor("the VIP to be restored")
+                        .until(() -> routers.ownerships(VIP_4).size() > round + 1 && host.holds(VIP_4));
             }
             awaitLogged(
                     owner,

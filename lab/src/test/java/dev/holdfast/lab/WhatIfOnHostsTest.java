@@ -1,6 +1,8 @@
 package dev.holdfast.lab;
 
-import static dev.holdfast.lab.Await.LIMIT;
+import static dev.holdfast.lab.Polling.LIMIT;
+import static dev.holdfast.lab.Polling.waitFor;
+import static org.hamcrest.Matchers.equalTo;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.holdfast.lab.Router.Mode;
@@ -35,17 +37,16 @@ class WhatIfOnHostsTest {
     }
 
     private static void awaitOwners(Lab lab, JsonNode forecast, List<Host> lost) {
-        Await.untilEqual(
-                "the owners of " + forecast,
-                LIMIT,
-                () -> lab.ownersOf(Router.VIP).stream()
-                        .filter(host -> !lost.contains(host))
-                        .map(Host::name)
-                        .toList(),
-                forecast.at("/addresses/0/holders")
-                        .valueStream()
-                        .map(JsonNode::asText)
-                        .toList());
+        waitFor("the owners of " + forecast)
+                .until(
+                        () -> lab.ownersOf(Router.VIP).stream()
+                                .filter(host -> !lost.contains(host))
+                                .map(Host::name)
+                                .toList(),
+                        equalTo(forecast.at("/addresses/0/holders")
+                                .valueStream()
+                                .map(JsonNode::asText)
+                                .toList()));
     }
 
     @Test
@@ -61,14 +62,13 @@ class WhatIfOnHostsTest {
                 .toList();
         for (int round = 0; round < 4; round++) {
             lab.awaitSoleOwner(ranked.getFirst(), Router.VIP, LIMIT);
-            Await.untilEqual(
-                    "hosts in view",
-                    LIMIT,
-                    () -> agents.getFirst()
-                            .json("status", "--all", "--json")
-                            .findValues("status")
-                            .size(),
-                    hosts.size());
+            waitFor("hosts in view")
+                    .until(
+                            () -> agents.getFirst()
+                                    .json("status", "--all", "--json")
+                                    .findValues("status")
+                                    .size(),
+                            equalTo(hosts.size()));
             List<Host> lost = some(hosts, 1 + random.nextInt(3), random);
             JsonNode forecast = whatIf(agents.getFirst(), lost);
 
@@ -88,13 +88,11 @@ class WhatIfOnHostsTest {
             Swarm.createWebService(first, "pinned", List.of("--constraint", "node.labels.disk==ssd"));
             Swarm.createWebService(first, "free", List.of());
             for (String service : List.of("pinned", "free", "web")) {
-                Await.until(service + " to run", SwarmTrial.RAFT, () -> runs(service, trial.managers()));
+                waitFor(service + " to run", SwarmTrial.RAFT).until(() -> runs(service, trial.managers()));
             }
             trial.managers()
-                    .forEach(engine -> Await.until(
-                            "the witnesses to be asked",
-                            LIMIT,
-                            () -> !trial.agent(engine)
+                    .forEach(engine -> waitFor("the witnesses to be asked")
+                            .until(() -> !trial.agent(engine)
                                     .status()
                                     .at("/swarm/witnesses")
                                     .isEmpty()));
@@ -115,7 +113,8 @@ class WhatIfOnHostsTest {
             AgentProcess master = trial.agent(left.getFirst());
             String plan = forecast.at("/healing/plan").asText();
             switch (plan) {
-                case "force" -> Await.until("the forced recovery", SwarmTrial.REJOIN, () -> master.forceCalls() > 0);
+                case "force" ->
+                    waitFor("the forced recovery", SwarmTrial.REJOIN).until(() -> master.forceCalls() > 0);
                 case "refuse" ->
                     master.awaitRefusal(forecast.at("/healing/reason").asText(), SwarmTrial.REJOIN);
                 default -> SwarmCluster.awaitLeader(left, SwarmTrial.RAFT);
@@ -129,7 +128,7 @@ class WhatIfOnHostsTest {
                     .filter(name -> !runs(name, left))
                     .collect(Collectors.toSet());
             trial.waitOutDelay();
-            Await.untilEqual("services without a task", SwarmTrial.REJOIN, withoutTask, stopped);
+            waitFor("services without a task", SwarmTrial.REJOIN).until(withoutTask::get, equalTo(stopped));
             trial.assertForces(plan.equals("force") ? 1 : 0);
         });
     }

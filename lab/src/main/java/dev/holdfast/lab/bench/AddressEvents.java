@@ -1,8 +1,11 @@
 package dev.holdfast.lab.bench;
 
+import static dev.holdfast.lab.Polling.holdsFor;
+import static dev.holdfast.lab.Polling.waitFor;
+import static org.hamcrest.Matchers.notNullValue;
+
 import dev.holdfast.lab.AgentCluster;
 import dev.holdfast.lab.AgentProcess;
-import dev.holdfast.lab.Await;
 import dev.holdfast.lab.Dockerd;
 import dev.holdfast.lab.Examples;
 import dev.holdfast.lab.Host;
@@ -142,7 +145,7 @@ record AddressEvents() implements Benchmark {
     }
 
     private static void sleep(Duration time) {
-        Await.holdsFor("the event to run its course", time, () -> true);
+        holdsFor("the event to run its course", time, () -> true);
     }
 
     private static String describe(ShortRequests.Tally tally) {
@@ -177,13 +180,13 @@ record AddressEvents() implements Benchmark {
         }
 
         Dockerd owner() {
-            return Await.value(
-                    "a host to own the VIP",
-                    LIMIT,
-                    () -> engines.stream()
-                            .filter(engine -> engine.host().holds(address))
-                            .findFirst()
-                            .orElse(null));
+            return waitFor("a host to own the VIP", LIMIT)
+                    .until(
+                            () -> engines.stream()
+                                    .filter(engine -> engine.host().holds(address))
+                                    .findFirst()
+                                    .orElse(null),
+                            notNullValue());
         }
 
         /** Runs the event, and returns the number of failovers that it caused. */

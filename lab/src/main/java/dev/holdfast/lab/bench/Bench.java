@@ -10,6 +10,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
+import org.awaitility.core.ConditionTimeoutException;
 
 /**
  * Implements {@code ./dev bench}. Exits with 0 if everything was measured, whether or not the goals were met, with 1 if
@@ -51,7 +52,7 @@ public final class Bench {
                 write(options.json().get(), report.json());
             }
             return failures.isEmpty() ? 0 : 1;
-        } catch (LabException e) {
+        } catch (LabException | ConditionTimeoutException e) {
             System.err.println("bench: " + e.getMessage());
             return 1;
         }
@@ -68,7 +69,7 @@ public final class Bench {
                 readings.put(
                         contender,
                         contender == Contender.HOLDFAST ? withBaseline(measured, benchmark, plan) : measured);
-            } catch (LabException e) {
+            } catch (LabException | ConditionTimeoutException e) {
                 // Carry on, so that one failure does not lose the other results.
                 System.err.println("bench: not measured: " + e.getMessage());
                 failures.add(new Failure(benchmark, contender));
@@ -99,7 +100,7 @@ public final class Bench {
         }
     }
 
-    private static String firstLine(LabException e) {
+    private static String firstLine(RuntimeException e) {
         return String.valueOf(e.getMessage()).lines().findFirst().orElse("");
     }
 

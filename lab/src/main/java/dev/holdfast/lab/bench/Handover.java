@@ -1,6 +1,8 @@
 package dev.holdfast.lab.bench;
 
-import dev.holdfast.lab.Await;
+import static dev.holdfast.lab.Polling.waitFor;
+import static org.hamcrest.Matchers.equalTo;
+
 import dev.holdfast.lab.Host;
 import dev.holdfast.lab.Probe;
 import java.time.Duration;
@@ -60,7 +62,6 @@ record Handover() implements Benchmark {
     }
 
     private static void awaitAnswersOf(Host host, Probe probe) {
-        Await.until(
-                "replies from " + host, LIMIT, () -> probe.currentResponder().equals(Optional.of(host.name())));
+        waitFor("replies from " + host, LIMIT).until(() -> probe.currentResponder(), equalTo(Optional.of(host.name())));
     }
 }

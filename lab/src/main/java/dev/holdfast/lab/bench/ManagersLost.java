@@ -1,7 +1,8 @@
 package dev.holdfast.lab.bench;
 
+import static dev.holdfast.lab.Polling.waitFor;
+
 import dev.holdfast.lab.AgentCluster;
-import dev.holdfast.lab.Await;
 import dev.holdfast.lab.Dockerd;
 import dev.holdfast.lab.Keepalived;
 import dev.holdfast.lab.Lab;
@@ -20,6 +21,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.stream.DoubleStream;
+import org.awaitility.core.ConditionTimeoutException;
 
 /**
  * Measures what happens when managers are disconnected for at least a minute. They include the leader, whose host is
@@ -161,7 +163,7 @@ record ManagersLost(int managers, int lost) implements Benchmark {
         try {
             SwarmCluster.awaitLeader(left, LEADER_LIMIT);
             leader = Duration.between(cut, Instant.now()).toMillis() / 1000.0;
-        } catch (LabException e) {
+        } catch (LabException | ConditionTimeoutException e) {
             leader = Double.POSITIVE_INFINITY;
         }
         Duration rest = CUT.minus(Duration.between(cut, Instant.now()));
@@ -194,10 +196,8 @@ record ManagersLost(int managers, int lost) implements Benchmark {
                     change,
                     "node.hostname==" + engine.host().name(),
                     "web");
-            Await.until(
-                    "web to run on " + engine.host(),
-                    LEADER_LIMIT,
-                    () -> !engine.get("/containers/json").isEmpty()
+            waitFor("web to run on " + engine.host(), LEADER_LIMIT)
+                    .until(() -> !engine.get("/containers/json").isEmpty()
                             && !engine.get("/services/web")
                                     .at("/UpdateStatus/State")
                                     .asText()

@@ -1,6 +1,7 @@
 package dev.holdfast.lab.bench;
 
-import dev.holdfast.lab.Await;
+import static dev.holdfast.lab.Polling.waitFor;
+
 import dev.holdfast.lab.Host;
 import dev.holdfast.lab.Lab;
 import dev.holdfast.lab.LabException;
@@ -52,10 +53,8 @@ final class Pair implements AutoCloseable {
 
     /** Waits until {@code high} owns all VIPs and {@code low} owns none. */
     void awaitSettled() {
-        Await.until(
-                "only the higher priority to own " + config.instances() + " VIPs",
-                SETTLE_LIMIT,
-                () -> held(high) == config.instances() && held(low) == 0);
+        waitFor("only the higher priority to own " + config.instances() + " VIPs", SETTLE_LIMIT)
+                .until(() -> held(high) == config.instances() && held(low) == 0);
     }
 
     /** Returns how many VIPs a host owns. {@link RouterConfig} puts all VIPs but the first in 10.78.0.0/24. */

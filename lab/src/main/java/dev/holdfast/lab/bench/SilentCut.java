@@ -1,6 +1,8 @@
 package dev.holdfast.lab.bench;
 
-import dev.holdfast.lab.Await;
+import static dev.holdfast.lab.Polling.waitFor;
+import static org.hamcrest.Matchers.notNullValue;
+
 import dev.holdfast.lab.Host;
 import dev.holdfast.lab.Sniffer;
 import dev.holdfast.lab.Sniffer.Advertisement;
@@ -59,7 +61,7 @@ final class SilentCut {
     /** Waits until the MASTER has been the only sender for several advertisements. */
     void awaitQuiet() {
         int from = sniffer.advertisements().size();
-        Await.until(master + " alone to send advertisements", LIMIT, () -> {
+        waitFor(master + " alone to send advertisements", LIMIT).until(() -> {
             List<Advertisement> received = sniffer.advertisementsFrom(from);
             return received.size() >= QUIET_ADVERTISEMENTS
                     && received.subList(received.size() - QUIET_ADVERTISEMENTS, received.size()).stream()
@@ -74,23 +76,23 @@ final class SilentCut {
         int advertisements = sniffer.advertisements().size();
         int arps = sniffer.arps().size();
         master.link().cut();
-        Advertisement first = Await.value(
-                successor + " to send an advertisement",
-                LIMIT,
-                () -> sniffer.advertisementsFrom(advertisements).stream()
-                        .filter(advertisement ->
-                                advertisement.source().equals(successor.address()) && advertisement.priority() > 0)
-                        .findFirst()
-                        .orElse(null));
-        Arp announced = Await.value(
-                successor + " to announce the VIP",
-                LIMIT,
-                () -> sniffer.arpsFrom(arps).stream()
-                        .filter(arp -> arp.sourceMac().equals(successorMac)
-                                && arp.isGratuitous()
-                                && arp.senderIp().equals(RouterConfig.VIP))
-                        .findFirst()
-                        .orElse(null));
+        Advertisement first = waitFor(successor + " to send an advertisement", LIMIT)
+                .until(
+                        () -> sniffer.advertisementsFrom(advertisements).stream()
+                                .filter(advertisement -> advertisement.source().equals(successor.address())
+                                        && advertisement.priority() > 0)
+                                .findFirst()
+                                .orElse(null),
+                        notNullValue());
+        Arp announced = waitFor(successor + " to announce the VIP", LIMIT)
+                .until(
+                        () -> sniffer.arpsFrom(arps).stream()
+                                .filter(arp -> arp.sourceMac().equals(successorMac)
+                                        && arp.isGratuitous()
+                                        && arp.senderIp().equals(RouterConfig.VIP))
+                                .findFirst()
+                                .orElse(null),
+                        notNullValue());
         // The failover is due one Master_Down_Interval after the last advertisement that reached the successor.
         Instant due = sniffer.advertisementsFrom(Math.max(0, advertisements - QUIET_ADVERTISEMENTS)).stream()
                 .filter(advertisement -> advertisement.source().equals(master.address())

@@ -1,14 +1,16 @@
 package dev.holdfast.lab.bench;
 
+import static dev.holdfast.lab.Polling.waitFor;
+
 import dev.holdfast.lab.AgentCluster;
 import dev.holdfast.lab.AgentProcess;
 import dev.holdfast.lab.AlertReceiver;
-import dev.holdfast.lab.Await;
 import dev.holdfast.lab.CpuLimit;
 import dev.holdfast.lab.Dockerd;
 import dev.holdfast.lab.Host;
 import dev.holdfast.lab.Lab;
 import dev.holdfast.lab.LabProcess;
+import dev.holdfast.lab.Polling;
 import dev.holdfast.lab.ShortRequests;
 import dev.holdfast.lab.Swarm;
 import dev.holdfast.lab.SwarmCluster;
@@ -139,7 +141,7 @@ record SmallHost() implements Benchmark {
                 for (int i = 0; i < plan.restarts(); i++) {
                     ShortRequests.Tally tally = client.during(() -> {
                         routers.getFirst().signal("TERM");
-                        routers.getFirst().awaitExit(Await.LIMIT);
+                        routers.getFirst().awaitExit(Polling.LIMIT);
                         routers.set(0, keepalived(proxy, 0));
                         limit(proxy, share, routers.getFirst());
                     });
@@ -187,14 +189,14 @@ record SmallHost() implements Benchmark {
             Instant started = Instant.now();
             agent.relaunch();
             limit(proxy, share, agent.process());
-            agent.process().awaitLine("Peers: listening", Await.LIMIT);
+            agent.process().awaitLine("Peers: listening", Polling.LIMIT);
             if (share == CpuShare.ALL) {
                 add("listen", Usage.of(agent.process().pid()).cpuSeconds());
             }
             // Read the log, because querying the agent would use up its limited CPU time.
             Instant connected = Stream.of("m2", "m3")
                     .map(peer -> agent.process()
-                            .awaitLine("Peers: connected to " + peer, Await.LIMIT)
+                            .awaitLine("Peers: connected to " + peer, Polling.LIMIT)
                             .at())
                     .max(Instant::compareTo)
                     .orElseThrow();
@@ -220,17 +222,15 @@ record SmallHost() implements Benchmark {
         private void bootTogether(List<AgentProcess> agents) {
             agents.forEach(agent -> agent.process().kill());
             swarm.managers().forEach(Dockerd::stop);
-            Await.until(
-                    "the VIP to expire",
-                    Await.LIMIT,
-                    () -> lab.ownersOf(AgentCluster.VIP).isEmpty());
+            waitFor("the VIP to expire")
+                    .until(() -> lab.ownersOf(AgentCluster.VIP).isEmpty());
             for (AgentProcess agent : agents) {
                 agent.relaunch();
                 limit(agent.host(), CpuShare.QUARTER, agent.process());
             }
             swarm.managers().parallelStream().forEach(engine -> engine.relaunch(lab));
             Pair.sleep(WATCH_AFTER_BOOT);
-            lab.awaitSoleOwner(proxy, AgentCluster.VIP, Await.LIMIT);
+            lab.awaitSoleOwner(proxy, AgentCluster.VIP, Polling.LIMIT);
         }
 
         private static long failovers(AgentProcess agent) {

@@ -1,6 +1,8 @@
 package dev.holdfast.lab.bench;
 
-import dev.holdfast.lab.Await;
+import static dev.holdfast.lab.Polling.waitFor;
+import static org.hamcrest.Matchers.notNullValue;
+
 import dev.holdfast.lab.Host;
 import dev.holdfast.lab.Lab;
 import dev.holdfast.lab.Sniffer;
@@ -44,13 +46,14 @@ record StartUp() implements Benchmark {
                 Instant started = Instant.now();
                 Running running = contender.launch(
                         host, RouterConfig.one(3, 100, RouterConfig.OWNER).inCluster());
-                Sniffer.Advertisement first = Await.value(
-                        "the first advertisement",
-                        LIMIT,
-                        () -> sniffer.advertisementsFrom(earlier).stream()
-                                .filter(advertisement -> advertisement.at().isAfter(started))
-                                .findFirst()
-                                .orElse(null));
+                Sniffer.Advertisement first = waitFor("the first advertisement", LIMIT)
+                        .until(
+                                () -> sniffer.advertisementsFrom(earlier).stream()
+                                        .filter(advertisement ->
+                                                advertisement.at().isAfter(started))
+                                        .findFirst()
+                                        .orElse(null),
+                                notNullValue());
                 millis.add(Duration.between(started, first.at()).toNanos() / 1e6);
                 running.stop();
             }

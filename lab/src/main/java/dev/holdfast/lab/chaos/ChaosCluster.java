@@ -1,7 +1,9 @@
 package dev.holdfast.lab.chaos;
 
+import static dev.holdfast.lab.Polling.waitFor;
+import static org.hamcrest.Matchers.notNullValue;
+
 import dev.holdfast.lab.AlertReceiver;
-import dev.holdfast.lab.Await;
 import dev.holdfast.lab.Dockerd;
 import dev.holdfast.lab.Engine;
 import dev.holdfast.lab.Host;
@@ -157,10 +159,8 @@ final class ChaosCluster {
             note(message.toString());
         });
         for (Engine engine : testbed.engines()) {
-            Await.until(
-                    "the catalog at " + engine.host(),
-                    Checker.RECOVERY_LIMIT,
-                    () -> !WebPages.read(client, engine.host(), "/" + Shop.CATALOG)
+            waitFor("the catalog at " + engine.host(), Checker.RECOVERY_LIMIT)
+                    .until(() -> !WebPages.read(client, engine.host(), "/" + Shop.CATALOG)
                             .isEmpty());
         }
         startStandaloneContainer();
@@ -216,10 +216,15 @@ final class ChaosCluster {
 
     /** Runs {@code holdfast pin --all}, and redeploys with the constraints that it prints. */
     void pinAll() {
-        String lines = Await.value("holdfast pin to pin Redis to its host", Await.LIMIT, () -> {
-            String printed = host("h1").holdfast("pin --all --yes");
-            return printed.contains("services:\n") ? printed.substring(printed.indexOf("services:\n")) : null;
-        });
+        String lines = waitFor("holdfast pin to pin Redis to its host")
+                .until(
+                        () -> {
+                            String printed = host("h1").holdfast("pin --all --yes");
+                            return printed.contains("services:\n")
+                                    ? printed.substring(printed.indexOf("services:\n"))
+                                    : null;
+                        },
+                        notNullValue());
         client.write("pins.yml", VERSION + lines);
         redisIsPinned = true;
         redeploy();
@@ -242,7 +247,7 @@ final class ChaosCluster {
     }
 
     private void redeploy() {
-        Await.until("a deploy", Await.LIMIT, () -> managers().stream().anyMatch(this::deploy));
+        waitFor("a deploy").until(() -> managers().stream().anyMatch(this::deploy));
     }
 
     /** Runs {@code docker stack deploy} with the current values of the stack file's variables. */

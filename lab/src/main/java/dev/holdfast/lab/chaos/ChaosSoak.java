@@ -1,6 +1,8 @@
 package dev.holdfast.lab.chaos;
 
-import dev.holdfast.lab.Await;
+import static dev.holdfast.lab.Polling.waitFor;
+import static org.hamcrest.Matchers.notNullValue;
+
 import dev.holdfast.lab.Host;
 import dev.holdfast.lab.Lab;
 import dev.holdfast.lab.shop.FailoverTool;
@@ -222,10 +224,13 @@ public final class ChaosSoak implements Callable<Integer> {
         if (!tidy) {
             cluster.leftovers.addJob();
         }
-        String version = Await.value("Docker's version", Await.LIMIT, () -> {
-            String answer = cluster.engine("h1").version();
-            return answer.equals("unknown") ? null : answer;
-        });
+        String version = waitFor("Docker's version")
+                .until(
+                        () -> {
+                            String answer = cluster.engine("h1").version();
+                            return answer.equals("unknown") ? null : answer;
+                        },
+                        notNullValue());
         System.out.printf("Created a cluster with Docker %s in %s%n", version, lab.directory());
         return new Stage(cluster, checker, new Nemesis(cluster, checker), version);
     }
@@ -288,7 +293,7 @@ public final class ChaosSoak implements Callable<Integer> {
         if (hold) {
             Path marker = stage.cluster().client.write("held", "");
             System.out.println("To continue, run: rm " + marker);
-            Await.until("the removal of " + marker, HOLD_LIMIT, () -> !Files.exists(marker));
+            waitFor("the removal of " + marker, HOLD_LIMIT).until(() -> !Files.exists(marker));
             System.out.println("Harm to the data after your changes: "
                     + stage.checker().findHarm().stream()
                             .map(Violation::describe)

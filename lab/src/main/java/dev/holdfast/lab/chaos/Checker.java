@@ -1,8 +1,11 @@
 package dev.holdfast.lab.chaos;
 
+import static dev.holdfast.lab.Polling.holdsFor;
+import static dev.holdfast.lab.Polling.waitFor;
+import static org.hamcrest.Matchers.equalTo;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.holdfast.lab.AgentCluster;
-import dev.holdfast.lab.Await;
 import dev.holdfast.lab.Engine;
 import dev.holdfast.lab.Host;
 import dev.holdfast.lab.LabException;
@@ -26,6 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.awaitility.core.ConditionTimeoutException;
 
 /**
  * Checks the outcome of an {@link Episode} (one run of a fault scenario) from the outside, using a client, Docker and
@@ -93,7 +97,7 @@ final class Checker {
     }
 
     void awaitHealthy() {
-        Await.untilEqual("the faults", RECOVERY_LIMIT, this::findFaults, List.of());
+        waitFor("the faults", RECOVERY_LIMIT).until(this::findFaults, equalTo(List.of()));
     }
 
     /**
@@ -110,7 +114,7 @@ final class Checker {
         // Poll until the cluster has been healthy for a while and the writes can be read back. Give up if it is still
         // faulty when the recovery limit has passed.
         do {
-            Await.holdsFor("time to pass", PERIOD, () -> true);
+            holdsFor("time to pass", PERIOD, () -> true);
             List<Violation> current = findFaults();
             if (!current.equals(seen)) {
                 cluster.note(
@@ -121,7 +125,7 @@ final class Checker {
         } while (lastFaulty.isBefore(lastStep.plus(RECOVERY_LIMIT))
                 && !(hasPassed(STABLE, lastFaulty) && mayReadBack()));
         if (!seen.isEmpty() && !mayReadBack()) {
-            Await.holdsFor("time to pass", READ_BACK_DELAY, () -> true);
+            holdsFor("time to pass", READ_BACK_DELAY, () -> true);
         }
         List<Violation> faults = new ArrayList<>(seen);
         episode.failures().forEach(failure -> faults.add(new Other(failure)));
@@ -154,7 +158,7 @@ final class Checker {
             if (unexpected.isEmpty() || hasPassed(allResolved ? ALERT_LIMIT : RESOLUTION_LIMIT, start)) {
                 return unexpected;
             }
-            Await.holdsFor("time to pass", PERIOD, () -> true);
+            holdsFor("time to pass", PERIOD, () -> true);
         }
     }
 
@@ -226,7 +230,7 @@ final class Checker {
                 if (lost > 0) {
                     harm.add(new Violation.LostWrites(store, lost, homes));
                 }
-            } catch (LabException e) {
+            } catch (LabException | ConditionTimeoutException e) {
                 harm.add(new Violation.Unreadable(store));
             }
         });

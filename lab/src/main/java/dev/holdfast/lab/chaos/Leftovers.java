@@ -1,6 +1,7 @@
 package dev.holdfast.lab.chaos;
 
-import dev.holdfast.lab.Await;
+import static dev.holdfast.lab.Polling.waitFor;
+
 import dev.holdfast.lab.Dockerd;
 import dev.holdfast.lab.Engine;
 import dev.holdfast.lab.Host;
@@ -136,10 +137,8 @@ final class Leftovers {
     }
 
     private void awaitRetiredNode(String state) {
-        Await.until(
-                "the retired node to be " + state,
-                Await.LIMIT,
-                () -> Swarm.nodes(testbed.engines().getFirst()).stream()
+        waitFor("the retired node to be " + state)
+                .until(() -> Swarm.nodes(testbed.engines().getFirst()).stream()
                         .anyMatch(node ->
                                 node.name().equals(RETIRED_NODE) && node.state().equals(state)));
     }
@@ -147,10 +146,8 @@ final class Leftovers {
     private void deploy(String stack, String file) {
         // The default endpoint mode needs IPVS. Namespace hosts share this machine's kernel, which may lack it.
         client.write(stack + ".yml", file.formatted(Dockerd.IMAGE, testbed.hasOwnKernels() ? "vip" : "dnsrr"));
-        Await.until(
-                "the stack " + stack + " to be deployed",
-                Await.LIMIT,
-                () -> docker(
+        waitFor("the stack " + stack + " to be deployed")
+                .until(() -> docker(
                         testbed.engines().getFirst(),
                         "stack deploy --resolve-image=never -c " + stack + ".yml " + stack));
     }

@@ -1,8 +1,9 @@
 package dev.holdfast.lab.chaos;
 
+import static dev.holdfast.lab.Polling.waitFor;
+
 import dev.holdfast.lab.AgentCluster;
 import dev.holdfast.lab.AlertReceiver;
-import dev.holdfast.lab.Await;
 import dev.holdfast.lab.Host;
 import dev.holdfast.lab.Lab;
 import dev.holdfast.lab.ReadmeContainer;
@@ -113,10 +114,8 @@ final class MachineTestbed implements Testbed {
         VirtualMachine first = machines.getFirst();
         first.run("holdfast init --yes --vip %s --virtual-router-id %d --alerts %s; systemctl start holdfast"
                 .formatted(AgentCluster.VIP, VIRTUAL_ROUTER_ID, AlertReceiver.URL));
-        Await.until(
-                "the first agent to listen for its peers",
-                Await.LIMIT,
-                () -> !first.run("ss --no-header --listening --tcp sport = :" + PEER_PORT)
+        waitFor("the first agent to listen for its peers")
+                .until(() -> !first.run("ss --no-header --listening --tcp sport = :" + PEER_PORT)
                         .isBlank());
         String token = first.run("holdfast token").strip();
         for (VirtualMachine machine : machines.subList(1, machines.size())) {

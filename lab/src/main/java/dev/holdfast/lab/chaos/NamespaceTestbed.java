@@ -1,8 +1,9 @@
 package dev.holdfast.lab.chaos;
 
+import static dev.holdfast.lab.Polling.holdsFor;
+
 import dev.holdfast.lab.AgentCluster;
 import dev.holdfast.lab.AlertReceiver;
-import dev.holdfast.lab.Await;
 import dev.holdfast.lab.Dockerd;
 import dev.holdfast.lab.Host;
 import dev.holdfast.lab.Lab;
@@ -90,7 +91,7 @@ final class NamespaceTestbed implements Testbed {
                 case RESTART_DOCKER -> engine.restartDaemon("TERM");
                 case KILL_AGENT -> {
                     machines.toolOf(engine).close();
-                    Await.holdsFor("time to pass", RESTART_DELAY, () -> true);
+                    holdsFor("time to pass", RESTART_DELAY, () -> true);
                     machines.startTool(engine);
                 }
                 case STOP_AGENT -> machines.stopTool(engine);

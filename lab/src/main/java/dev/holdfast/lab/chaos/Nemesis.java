@@ -1,7 +1,9 @@
 package dev.holdfast.lab.chaos;
 
+import static dev.holdfast.lab.Polling.holdsFor;
+import static dev.holdfast.lab.Polling.waitFor;
+
 import dev.holdfast.lab.AgentCluster;
-import dev.holdfast.lab.Await;
 import dev.holdfast.lab.Engine;
 import dev.holdfast.lab.LabException;
 import dev.holdfast.lab.Swarm;
@@ -20,6 +22,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
+import org.awaitility.core.ConditionTimeoutException;
 
 /**
  * Injects the faults of the chaos test, by running a recipe (a list of {@link Step}s). The name comes from Jepsen.
@@ -83,8 +86,7 @@ final class Nemesis {
         cluster.note(step.toString());
         List<String> arguments = step.arguments();
         switch (step.verb()) {
-            case WAIT ->
-                Await.holdsFor("time to pass", Duration.ofSeconds(Long.parseLong(arguments.getFirst())), () -> true);
+            case WAIT -> holdsFor("time to pass", Duration.ofSeconds(Long.parseLong(arguments.getFirst())), () -> true);
             case UNTIL -> await(arguments.getFirst(), arguments.subList(1, arguments.size()));
             case CATALOG -> moveCatalog(arguments.getFirst());
             case DEPLOY -> deploy(arguments.isEmpty() ? ChaosCluster.MANAGERS : arguments);
@@ -216,9 +218,9 @@ final class Nemesis {
     /** Returns whether the condition came true in time. */
     private boolean await(String what, Duration limit, BooleanSupplier condition) {
         try {
-            Await.until(what, limit, condition);
+            waitFor(what, limit).until(condition::getAsBoolean);
             return true;
-        } catch (LabException e) {
+        } catch (LabException | ConditionTimeoutException e) {
             cluster.note("continuing: " + e.getMessage());
             return false;
         }

@@ -1,13 +1,14 @@
 package dev.holdfast.lab.demo;
 
-import dev.holdfast.lab.Await;
 import dev.holdfast.lab.Lab;
 import dev.holdfast.lab.LabException;
+import dev.holdfast.lab.Polling;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import org.awaitility.core.ConditionTimeoutException;
 
 /**
  * Implements {@code ./dev demo}. Exits with 0 if every step had the expected outcome, with 1 if one did not, and with 2
@@ -43,7 +44,7 @@ public final class Demo {
                 new CountDownLatch(1).await();
             }
             return 0;
-        } catch (LabException e) {
+        } catch (LabException | ConditionTimeoutException e) {
             System.err.println("demo: " + e.getMessage());
             return 1;
         } catch (InterruptedException e) {
@@ -57,7 +58,7 @@ public final class Demo {
             Story story = new Story(lab, Timeline.onStandardOutput());
             story.play();
             return story;
-        } catch (LabException e) {
+        } catch (LabException | ConditionTimeoutException e) {
             throw new LabException(e.getMessage() + "\n" + saveLogs(lab), e);
         }
     }
@@ -77,7 +78,7 @@ public final class Demo {
         for (ProcessHandle demo : demos) {
             demo.destroy();
             try {
-                demo.onExit().get(Await.LIMIT.toSeconds(), TimeUnit.SECONDS);
+                demo.onExit().get(Polling.LIMIT.toSeconds(), TimeUnit.SECONDS);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
                 return 1;

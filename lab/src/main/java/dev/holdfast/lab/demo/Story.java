@@ -1,12 +1,13 @@
 package dev.holdfast.lab.demo;
 
 import static dev.holdfast.lab.AgentCluster.VIP;
+import static dev.holdfast.lab.Polling.waitFor;
+import static org.hamcrest.Matchers.notNullValue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.holdfast.lab.AgentProcess;
 import dev.holdfast.lab.AlertReceiver;
 import dev.holdfast.lab.AlertReceiver.Message;
-import dev.holdfast.lab.Await;
 import dev.holdfast.lab.Dockerd;
 import dev.holdfast.lab.Host;
 import dev.holdfast.lab.Lab;
@@ -112,24 +113,23 @@ final class Story {
      * Waits until Holdfast reports that Redis is not pinned to its volume, and fixes that with {@code holdfast pin}.
      */
     private void pin(Dockerd manager) {
-        Await.until(
-                "Holdfast to find the volume of redis",
-                LIMIT,
-                () -> problems(manager, "code").contains("service-not-pinned"));
+        waitFor("Holdfast to find the volume of redis", LIMIT)
+                .until(() -> problems(manager, "code").contains("service-not-pinned"));
         // Retry, because the command fails during an election, and skips a service that Swarm is restarting.
-        String printed = Await.value("holdfast pin to pin redis to its host", LIMIT, () -> {
-            String output = Machines.holdfast(manager.host(), "pin --all --yes");
-            return manager.get("/services/redis")
-                            .at("/Spec/TaskTemplate/Placement/Constraints")
-                            .isEmpty()
-                    ? null
-                    : output;
-        });
+        String printed = waitFor("holdfast pin to pin redis to its host", LIMIT)
+                .until(
+                        () -> {
+                            String output = Machines.holdfast(manager.host(), "pin --all --yes");
+                            return manager.get("/services/redis")
+                                            .at("/Spec/TaskTemplate/Placement/Constraints")
+                                            .isEmpty()
+                                    ? null
+                                    : output;
+                        },
+                        notNullValue());
         timeline.command(manager.host().name(), "holdfast pin --all --yes", printed);
-        Await.until(
-                "Holdfast to see the pin",
-                LIMIT,
-                () -> !problems(manager, "code").contains("service-not-pinned"));
+        waitFor("Holdfast to see the pin", LIMIT)
+                .until(() -> !problems(manager, "code").contains("service-not-pinned"));
     }
 
     /** Unplugs the host that runs PostgreSQL, and verifies that its return does not put two tasks on one volume. */
@@ -143,13 +143,11 @@ final class Story {
         timeline.event("Unplugged " + owner + ", which runs " + has + ".");
         String next = awaitPage(WebPages.NAME, host -> !host.equals(owner.name()));
         timeline.event(next + " is serving " + VIP + ", " + since(pulled) + " after the cable was unplugged.");
-        Await.until(
-                "a critical alert", LIMIT, () -> messages.stream().skip(earlier).anyMatch(Message::critical));
+        waitFor("a critical alert", LIMIT)
+                .until(() -> messages.stream().skip(earlier).anyMatch(Message::critical));
 
-        Await.until(
-                "Swarm to mark " + owner + " Down",
-                LIMIT,
-                () -> Swarm.nodes(engines.getLast()).stream()
+        waitFor("Swarm to mark " + owner + " Down", LIMIT)
+                .until(() -> Swarm.nodes(engines.getLast()).stream()
                         .anyMatch(node ->
                                 node.name().equals(owner.name()) && node.state().equals("down")));
         timeline.event("Swarm has marked " + owner
@@ -158,10 +156,8 @@ final class Story {
         int starts = Shop.starts(Store.POSTGRES, database).size();
         owner.link().plug();
         timeline.event("Plugged the cable back in.");
-        Await.until(
-                "a new task of postgres",
-                LIMIT,
-                () -> Shop.starts(Store.POSTGRES, database).size() > starts);
+        waitFor("a new task of postgres", LIMIT)
+                .until(() -> Shop.starts(Store.POSTGRES, database).size() > starts);
         awaitShop();
         if (cluster.forceCalls() > 0) {
             throw new LabException("a new cluster was forced, although two of three managers were left");
@@ -209,10 +205,8 @@ final class Story {
         awaitShop();
         timeline.event("All three managers are serving the shop again, " + since(powered)
                 + " after power was restored. Holdfast reports the incident as resolved once the cluster is stable.");
-        Await.until(
-                "every critical alert to be resolved",
-                LIMIT,
-                () -> messages.stream()
+        waitFor("every critical alert to be resolved", LIMIT)
+                .until(() -> messages.stream()
                                 .skip(earlier)
                                 .anyMatch(message -> !message.resolved().isEmpty())
                         && findOpenAlerts().isEmpty());
@@ -239,9 +233,9 @@ final class Story {
                         List.of(majority.getFirst().host(), majority.getLast().host(), farClient)));
         timeline.event(alone.host() + " can no longer reach " + names(majority) + ", which keep their quorum. To "
                 + alone.host() + ", this looks like another power failure. Each side has one client.");
-        Await.until("a forced recovery on " + alone.host(), LIMIT, () -> alone.forceCalls() > forces);
+        waitFor("a forced recovery on " + alone.host(), LIMIT).until(() -> alone.forceCalls() > forces);
         awaitPage("/" + Shop.CATALOG, alone.host().name()::equals);
-        Await.until("a quarantine on " + alone.host(), LIMIT, machines.agent(alone)::hasQuarantine);
+        waitFor("a quarantine on " + alone.host(), LIMIT).until(machines.agent(alone)::hasQuarantine);
         timeline.event(alone.host() + " has forced a new cluster and serves the catalog. It has quarantined the other"
                 + " managers, so that Docker cannot tell them to delete their state.");
 
@@ -249,10 +243,10 @@ final class Story {
         List<String> update =
                 List.of("service", "update", "--detach", "--no-resolve-image", "--env-add", RELEASE, Shop.CATALOG);
         // Retry, because the update fails during an election.
-        Await.until(
-                "the majority to accept a deploy", LIMIT, () -> leader.dockerSucceeds(update.toArray(String[]::new)));
+        waitFor("the majority to accept a deploy", LIMIT)
+                .until(() -> leader.dockerSucceeds(update.toArray(String[]::new)));
         timeline.command(leader.host().name(), "docker " + String.join(" ", update), "");
-        Await.until("the new release to run", LIMIT, () -> runsNewRelease(leader));
+        waitFor("the new release to run", LIMIT).until(() -> runsNewRelease(leader));
         timeline.event("A new release of the catalog is running on the majority's side. The forced cluster does not"
                 + " have it.");
         return alone;
@@ -264,26 +258,23 @@ final class Story {
         cluster.network().restore();
         timeline.event("The managers can reach each other again, and their agents compare the two clusters.");
         awaitShop();
-        Await.until("the quarantine to end", LIMIT, () -> !machines.agent(alone).hasQuarantine());
+        waitFor("the quarantine to end", LIMIT)
+                .until(() -> !machines.agent(alone).hasQuarantine());
         timeline.event("The Swarm has one leader and three managers again, " + since(repaired)
                 + " after the network was repaired.");
-        Await.until(
-                "every critical alert to be resolved",
-                LIMIT,
-                () -> findOpenAlerts().isEmpty());
+        waitFor("every critical alert to be resolved", LIMIT)
+                .until(() -> findOpenAlerts().isEmpty());
         showStatus(alone);
     }
 
     private void verifyDeploy() {
         Dockerd leader = cluster.awaitAllManagers(LIMIT);
-        JsonNode spec = Await.value(
-                "the definition of the catalog",
-                LIMIT,
-                () -> leader.get("/services/" + Shop.CATALOG).get("Spec"));
+        JsonNode spec = waitFor("the definition of the catalog", LIMIT)
+                .until(() -> leader.get("/services/" + Shop.CATALOG).get("Spec"), notNullValue());
         if (!isNewRelease(spec.path("TaskTemplate"))) {
             throw new LabException("the deploy on the majority's side has been discarded");
         }
-        Await.until("the new release to run", LIMIT, () -> runsNewRelease(leader));
+        waitFor("the new release to run", LIMIT).until(() -> runsNewRelease(leader));
         timeline.event("The catalog is running the release that was deployed during the partition.");
     }
 
@@ -326,20 +317,21 @@ final class Story {
         cluster.awaitAllManagers(LIMIT);
         Shop.awaitCatalog(engines, LIMIT);
         for (Dockerd engine : engines) {
-            Await.until(
-                    engine.host() + " to report no error",
-                    LIMIT,
-                    () -> !problems(engine, "severity").contains("error"));
+            waitFor(engine.host() + " to report no error", LIMIT)
+                    .until(() -> !problems(engine, "severity").contains("error"));
         }
         machines.awaitVipOwner();
     }
 
     /** Waits until a host that matches the filter serves this page through the VIP, and returns the host's name. */
     private String awaitPage(String path, Predicate<String> filter) {
-        return Await.value("the page http://" + VIP + path, LIMIT, () -> {
-            String host = WebPages.read(client, VIP, path);
-            return !host.isEmpty() && filter.test(host) ? host : null;
-        });
+        return waitFor("the page http://" + VIP + path, LIMIT)
+                .until(
+                        () -> {
+                            String host = WebPages.read(client, VIP, path);
+                            return !host.isEmpty() && filter.test(host) ? host : null;
+                        },
+                        notNullValue());
     }
 
     /** Returns one field, such as {@code code}, of each problem that the agent on the engine's host reports. */

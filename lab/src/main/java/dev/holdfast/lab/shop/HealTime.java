@@ -1,11 +1,14 @@
 package dev.holdfast.lab.shop;
 
+import static dev.holdfast.lab.Polling.holdsFor;
+import static dev.holdfast.lab.Polling.waitFor;
+
 import dev.holdfast.lab.AgentCluster;
-import dev.holdfast.lab.Await;
 import dev.holdfast.lab.Dockerd;
 import dev.holdfast.lab.Host;
 import dev.holdfast.lab.Lab;
 import dev.holdfast.lab.LabException;
+import dev.holdfast.lab.Polling;
 import dev.holdfast.lab.Swarm;
 import dev.holdfast.lab.SwarmCluster;
 import java.io.IOException;
@@ -70,25 +73,23 @@ public final class HealTime {
         survivor.docker("service", "rm", "web");
         survivor.docker("swarm", "update", "--snapshot-interval=" + interval);
         Machines machines = new Machines(cluster, FailoverTool.HOLDFAST);
-        lab.awaitSoleOwner(survivor.host(), AgentCluster.VIP, Await.LIMIT);
+        lab.awaitSoleOwner(survivor.host(), AgentCluster.VIP, Polling.LIMIT);
         long atStart = writtenBytes(survivor);
         deploy(survivor);
         long deployed = writtenBytes(survivor);
-        Await.holdsFor("time to pass", IDLE, () -> true);
+        holdsFor("time to pass", IDLE, () -> true);
         long idleBytes = writtenBytes(survivor) - deployed;
 
         Host client = lab.host("client");
         Instant powerLost = Instant.now();
         machines.powerOff(cluster.managers().subList(1, 3));
-        Await.until("the forced recovery to stop the survivor's service", LIMIT, () -> !answers(client, 80));
+        waitFor("the forced recovery to stop the survivor's service", LIMIT).until(() -> !answers(client, 80));
         Instant stopped = Instant.now();
         // The first disruptive action is the forced recovery itself, and the second is the restart of Docker.
-        Await.until(
-                "the restart of Docker",
-                LIMIT,
-                () -> survivor.disruptiveActions().size() > 1);
+        waitFor("the restart of Docker", LIMIT)
+                .until(() -> survivor.disruptiveActions().size() > 1);
         Map<Integer, Instant> backByPort = new TreeMap<>();
-        Await.until("both services", LIMIT, () -> {
+        waitFor("both services", LIMIT).until(() -> {
             Stream.of(80, 81)
                     .filter(port -> answers(client, port))
                     .forEach(port -> backByPort.putIfAbsent(port, Instant.now()));
@@ -125,10 +126,8 @@ public final class HealTime {
     }
 
     private static void awaitRunning(Dockerd manager, int services) {
-        Await.until(
-                services + " services",
-                LIMIT,
-                () -> manager.docker("service", "ls", "--format={{.Replicas}}")
+        waitFor(services + " services", LIMIT)
+                .until(() -> manager.docker("service", "ls", "--format={{.Replicas}}")
                                 .lines()
                                 .filter("1/1"::equals)
                                 .count()

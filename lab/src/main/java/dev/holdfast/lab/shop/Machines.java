@@ -1,13 +1,16 @@
 package dev.holdfast.lab.shop;
 
+import static dev.holdfast.lab.Polling.waitFor;
+import static org.hamcrest.Matchers.notNullValue;
+
 import dev.holdfast.lab.AgentCluster;
 import dev.holdfast.lab.AgentProcess;
-import dev.holdfast.lab.Await;
 import dev.holdfast.lab.Dockerd;
 import dev.holdfast.lab.Examples;
 import dev.holdfast.lab.Host;
 import dev.holdfast.lab.Keepalived;
 import dev.holdfast.lab.LabProcess;
+import dev.holdfast.lab.Polling;
 import dev.holdfast.lab.SwarmCluster;
 import java.util.HashMap;
 import java.util.List;
@@ -49,10 +52,13 @@ public final class Machines {
 
     /** Waits until exactly one host owns the VIP, and returns that host. */
     public Host awaitVipOwner() {
-        return Await.value("exactly one host to have " + AgentCluster.VIP, Await.LIMIT, () -> {
-            List<Host> owners = cluster.lab().ownersOf(AgentCluster.VIP);
-            return owners.size() == 1 ? owners.getFirst() : null;
-        });
+        return waitFor("exactly one host to have " + AgentCluster.VIP)
+                .until(
+                        () -> {
+                            List<Host> owners = cluster.lab().ownersOf(AgentCluster.VIP);
+                            return owners.size() == 1 ? owners.getFirst() : null;
+                        },
+                        notNullValue());
     }
 
     /** Returns the agent on the host of this engine. */
@@ -102,7 +108,7 @@ public final class Machines {
     /** Stops the tool gracefully. */
     public void stopTool(Dockerd engine) {
         toolOf(engine).signal("TERM");
-        toolOf(engine).awaitExit(Await.LIMIT);
+        toolOf(engine).awaitExit(Polling.LIMIT);
     }
 
     /** Suspends the host like a virtual machine. Its link is cut too, because the shared kernel would still respond. */

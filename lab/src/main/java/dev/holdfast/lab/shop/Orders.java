@@ -1,7 +1,9 @@
 package dev.holdfast.lab.shop;
 
+import static dev.holdfast.lab.Polling.waitFor;
+import static org.hamcrest.Matchers.notNullValue;
+
 import dev.holdfast.lab.AgentCluster;
-import dev.holdfast.lab.Await;
 import dev.holdfast.lab.Engine;
 import dev.holdfast.lab.Host;
 import java.io.IOException;
@@ -84,10 +86,8 @@ public final class Orders implements AutoCloseable {
 
     private void awaitWrite(Host client, Duration limit) {
         Instant since = Instant.now();
-        Await.until(
-                store.service() + " to accept an order from " + client,
-                limit,
-                () -> !ackTimes(client, since).isEmpty());
+        waitFor(store.service() + " to accept an order from " + client, limit)
+                .until(() -> !ackTimes(client, since).isEmpty());
     }
 
     private List<Instant> ackTimes(Host client, Instant since) {
@@ -117,7 +117,7 @@ public final class Orders implements AutoCloseable {
     /**
      * Reads all orders back through the VIP, and compares them with the acknowledged writes.
      *
-     * @throws LabException if the store does not respond in time
+     * @throws org.awaitility.core.ConditionTimeoutException if the store does not respond in time
      */
     public Count count(Duration limit) {
         return count(limit, List.of(AgentCluster.VIP));
@@ -126,16 +126,16 @@ public final class Orders implements AutoCloseable {
     /**
      * Compares the acknowledged writes with what the store returns at the first of these addresses that answers.
      *
-     * @throws LabException if none answers in time
+     * @throws org.awaitility.core.ConditionTimeoutException if none answers in time
      */
     public Count count(Duration limit, List<String> addresses) {
-        return Await.value(
-                store.service() + " to list its orders",
-                limit,
-                () -> addresses.stream()
-                        .flatMap(server -> countAt(server).stream())
-                        .findFirst()
-                        .orElse(null));
+        return waitFor(store.service() + " to list its orders", limit)
+                .until(
+                        () -> addresses.stream()
+                                .flatMap(server -> countAt(server).stream())
+                                .findFirst()
+                                .orElse(null),
+                        notNullValue());
     }
 
     /**
@@ -143,25 +143,30 @@ public final class Orders implements AutoCloseable {
      * containers answer, the one that has lost the most counts.
      *
      * @param service the name of the store's service in the Swarm
-     * @throws LabException if none answers in time
+     * @throws org.awaitility.core.ConditionTimeoutException if none answers in time
      */
     public Count countOnHosts(Duration limit, List<? extends Engine> engines, String service) {
-        return Await.value(service + " to list its orders", limit, () -> {
-            List<Long> acknowledged = acknowledged();
-            return engines.stream()
-                    .flatMap(engine -> engine.get("/containers/json")
-                            .valueStream()
-                            .filter(container -> service.equals(container
-                                    .at("/Labels/com.docker.swarm.service.name")
-                                    .asText()))
-                            .flatMap(container ->
-                                    Shop.readOrders(
-                                            store, engine, container.path("Id").asText())
-                                            .stream()))
-                    .map(kept -> compare(acknowledged, kept))
-                    .max(Comparator.comparingInt(Count::lost))
-                    .orElse(null);
-        });
+        return waitFor(service + " to list its orders", limit)
+                .until(
+                        () -> {
+                            List<Long> acknowledged = acknowledged();
+                            return engines.stream()
+                                    .flatMap(engine -> engine.get("/containers/json")
+                                            .valueStream()
+                                            .filter(container -> service.equals(container
+                                                    .at("/Labels/com.docker.swarm.service.name")
+                                                    .asText()))
+                                            .flatMap(container ->
+                                                    Shop.readOrders(
+                                                            store,
+                                                            engine,
+                                                            container.path("Id").asText())
+                                                            .stream()))
+                                    .map(kept -> compare(acknowledged, kept))
+                                    .max(Comparator.comparingInt(Count::lost))
+                                    .orElse(null);
+                        },
+                        notNullValue());
     }
 
     /** Like {@link #count(Duration)}, but tries only once, and returns empty if the store does not respond. */

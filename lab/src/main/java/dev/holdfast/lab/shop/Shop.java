@@ -1,11 +1,14 @@
 package dev.holdfast.lab.shop;
 
+import static dev.holdfast.lab.Polling.waitFor;
+import static org.hamcrest.Matchers.notNullValue;
+
 import com.fasterxml.jackson.databind.JsonNode;
-import dev.holdfast.lab.Await;
 import dev.holdfast.lab.Dockerd;
 import dev.holdfast.lab.Engine;
 import dev.holdfast.lab.Host;
 import dev.holdfast.lab.LabException;
+import dev.holdfast.lab.Polling;
 import dev.holdfast.lab.Swarm;
 import dev.holdfast.lab.SwarmCluster;
 import dev.holdfast.lab.WebPages;
@@ -108,7 +111,7 @@ public final class Shop {
         createOn(layout.redis(), engines, "redis", redis(false), "--mount=src=redis,dst=/data");
         createOn(layout.catalog(), engines, CATALOG, NGINX.formatted(PAGE));
         create(manager, "web", NGINX.formatted(WEB), "--mode=global", published(80), published(6379), published(5432));
-        awaitCatalog(engines, Await.LIMIT);
+        awaitCatalog(engines, Polling.LIMIT);
     }
 
     /**
@@ -138,10 +141,8 @@ public final class Shop {
     /** Waits until each host serves the catalog. */
     public static void awaitCatalog(List<Dockerd> engines, Duration limit) {
         for (Host host : SwarmCluster.hosts(engines)) {
-            Await.until(
-                    "the catalog at " + host,
-                    limit,
-                    () -> !WebPages.read(host, host, "/" + CATALOG).isEmpty());
+            waitFor("the catalog at " + host, limit)
+                    .until(() -> !WebPages.read(host, host, "/" + CATALOG).isEmpty());
         }
     }
 
@@ -158,14 +159,10 @@ public final class Shop {
                 .toList();
         others.forEach(node -> Swarm.setAvailability(manager, node, "pause"));
         create(manager, name, script, options);
-        JsonNode service = Await.value(
-                "the service " + name,
-                Await.LIMIT,
-                () -> manager.get("/services/" + name).get("ID"));
-        Await.until(
-                name + " to get a node",
-                Await.LIMIT,
-                () -> manager.get("/tasks")
+        JsonNode service = waitFor("the service " + name)
+                .until(() -> manager.get("/services/" + name).get("ID"), notNullValue());
+        waitFor(name + " to get a node")
+                .until(() -> manager.get("/tasks")
                         .valueStream()
                         .anyMatch(task ->
                                 task.has("NodeID") && task.path("ServiceID").equals(service)));

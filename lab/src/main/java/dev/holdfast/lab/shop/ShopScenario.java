@@ -1,12 +1,15 @@
 package dev.holdfast.lab.shop;
 
+import static dev.holdfast.lab.Polling.holdsFor;
+import static dev.holdfast.lab.Polling.waitFor;
+
 import dev.holdfast.lab.AgentCluster;
-import dev.holdfast.lab.Await;
 import dev.holdfast.lab.Dockerd;
 import dev.holdfast.lab.Host;
 import dev.holdfast.lab.Lab;
 import dev.holdfast.lab.LabException;
 import dev.holdfast.lab.PageReader;
+import dev.holdfast.lab.Polling;
 import dev.holdfast.lab.SwarmCluster;
 import java.time.Duration;
 import java.time.Instant;
@@ -14,6 +17,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.awaitility.core.ConditionTimeoutException;
 
 /**
  * Runs one {@link ShopEvent} for the benchmarks, on three managers with a client on each side of the partition. The
@@ -52,7 +56,7 @@ public final class ShopScenario {
         survivor.docker("service", "rm", "web");
         Shop.open(cluster.engines(), new Shop.Layout(lost.getFirst(), lost.getLast(), survivor));
         machines = new Machines(cluster, tool);
-        lab.awaitSoleOwner(lost.getFirst().host(), AgentCluster.VIP, Await.LIMIT);
+        lab.awaitSoleOwner(lost.getFirst().host(), AgentCluster.VIP, Polling.LIMIT);
         catalog = new PageReader(near, AgentCluster.VIP, "/" + Shop.CATALOG, Duration.ofMillis(500));
         lab.closeWithLab(catalog);
         Stream.of(Store.values()).forEach(store -> orders.put(store, new Orders(store, List.of(near, far))));
@@ -108,17 +112,17 @@ public final class ShopScenario {
     private static void attempt(Runnable step) {
         try {
             step.run();
-        } catch (LabException e) {
+        } catch (LabException | ConditionTimeoutException e) {
             System.err.println("shop: " + e.getMessage());
         }
     }
 
     private void awaitServed() {
-        Await.until("the catalog", LIMIT, catalog::lastReadSucceeded);
+        waitFor("the catalog", LIMIT).until(catalog::lastReadSucceeded);
         orders.values().forEach(written -> written.awaitWrites(LIMIT));
     }
 
     private static void sleep(Duration time) {
-        Await.holdsFor("time to pass", time, () -> true);
+        holdsFor("time to pass", time, () -> true);
     }
 }

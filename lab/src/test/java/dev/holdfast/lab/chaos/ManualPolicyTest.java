@@ -1,10 +1,13 @@
 package dev.holdfast.lab.chaos;
 
+import static dev.holdfast.lab.Polling.holdsFor;
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.hamcrest.Matchers.equalTo;
+import static org.hamcrest.Matchers.notNullValue;
 
 import dev.holdfast.lab.AgentProcess;
 import dev.holdfast.lab.AlertReceiver;
-import dev.holdfast.lab.Await;
 import dev.holdfast.lab.Dockerd;
 import dev.holdfast.lab.EndToEnd;
 import dev.holdfast.lab.Lab;
@@ -51,18 +54,14 @@ class ManualPolicyTest {
                         "Action: Forcing a new cluster restarts Docker and its containers. If the other managers are really down, and not just isolated by a network partition,"
                                 + " force one:",
                         "Action: sudo holdfast heal now   # on h3");
-        Await.until(
-                "only the policy to prevent a forced recovery",
-                LIMIT,
-                () -> agent.metric("holdfast_swarm_recovery_plan", "plan", "would-force") == 1);
-        Await.holdsFor("no forced recovery", Duration.ofSeconds(15), () -> survivor.forceCalls() == 0);
+        waitFor("only the policy to prevent a forced recovery", LIMIT)
+                .until(() -> agent.metric("holdfast_swarm_recovery_plan", "plan", "would-force") == 1);
+        holdsFor("no forced recovery", Duration.ofSeconds(15), () -> survivor.forceCalls() == 0);
         cluster.note(agent.command("status") + agent.command("status", "localhost"));
 
         cluster.note(agent.command(LIMIT, "heal", "now", "--yes"));
-        Await.until(
-                "the recovery to restart Docker",
-                LIMIT,
-                () -> agent.metric("holdfast_swarm_service_repairs_total", "action", "restart-docker") == 1);
+        waitFor("the recovery to restart Docker", LIMIT)
+                .until(() -> agent.metric("holdfast_swarm_service_repairs_total", "action", "restart-docker") == 1);
         testbed.machines().powerOn(lost);
 
         checker.awaitHealthy();
@@ -75,22 +74,19 @@ class ManualPolicyTest {
         // Unlike a policy in each host's file, the one from init can still be changed for the whole cluster.
         agent.command("set", "policy", "guarded");
         for (Dockerd engine : testbed.engines()) {
-            Await.untilEqual(
-                    "the policy on " + engine.host(),
-                    LIMIT,
-                    () -> testbed.machines().agent(engine).command("get", "policy"),
-                    "guarded\n");
+            waitFor("the policy on " + engine.host(), LIMIT)
+                    .until(() -> testbed.machines().agent(engine).command("get", "policy"), equalTo("guarded\n"));
         }
     }
 
     private static AlertReceiver.Message awaitMessage(ChaosCluster cluster, String phrase) {
-        return Await.value(
-                "a notification with \"" + phrase + "\"",
-                LIMIT,
-                () -> cluster.messages.stream()
-                        .map(ChaosCluster.Delivery::message)
-                        .filter(message -> (message.title() + message.text()).contains(phrase))
-                        .findFirst()
-                        .orElse(null));
+        return waitFor("a notification with \"" + phrase + "\"", LIMIT)
+                .until(
+                        () -> cluster.messages.stream()
+                                .map(ChaosCluster.Delivery::message)
+                                .filter(message -> (message.title() + message.text()).contains(phrase))
+                                .findFirst()
+                                .orElse(null),
+                        notNullValue());
     }
 }

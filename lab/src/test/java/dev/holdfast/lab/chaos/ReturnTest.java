@@ -1,9 +1,9 @@
 package dev.holdfast.lab.chaos;
 
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.lab.AgentProcess;
-import dev.holdfast.lab.Await;
 import dev.holdfast.lab.EndToEnd;
 import dev.holdfast.lab.Engine;
 import dev.holdfast.lab.Lab;
@@ -75,10 +75,8 @@ class ReturnTest {
     /** Depending on what else is due, the sentence is the title or a line of the text. */
     private static void awaitMessage(ChaosCluster cluster, boolean mustBeCritical, String regex) {
         Pattern pattern = Pattern.compile(regex);
-        Await.until(
-                "the message " + regex,
-                Await.LIMIT,
-                () -> cluster.messages.stream()
+        waitFor("the message " + regex)
+                .until(() -> cluster.messages.stream()
                         .map(ChaosCluster.Delivery::message)
                         .anyMatch(message -> (message.critical() || !mustBeCritical)
                                 && pattern.asPredicate().test(message.title() + message.text())));

@@ -3,10 +3,10 @@ package dev.holdfast.lab.demo;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.lab.Await;
 import dev.holdfast.lab.EndToEnd;
 import dev.holdfast.lab.Host;
 import dev.holdfast.lab.Lab;
+import dev.holdfast.lab.Polling;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 @EndToEnd
 class PortRelayTest {
     private static final int PORT = 9651;
-    private static final int LIMIT_MILLIS = (int) Await.LIMIT.toMillis();
+    private static final int LIMIT_MILLIS = (int) Polling.LIMIT.toMillis();
 
     @Test
     void relaysBothDirectionsBetweenLoopbackAndLabHost(Lab lab) throws IOException {

@@ -1,11 +1,14 @@
 package dev.holdfast.lab.shop;
 
+import static dev.holdfast.lab.Polling.holdsFor;
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.hamcrest.Matchers.equalTo;
+import static org.hamcrest.Matchers.notNullValue;
 
 import dev.holdfast.lab.AgentProcess;
 import dev.holdfast.lab.AlertReceiver;
 import dev.holdfast.lab.AlertReceiver.Message;
-import dev.holdfast.lab.Await;
 import dev.holdfast.lab.Dockerd;
 import dev.holdfast.lab.EndToEnd;
 import dev.holdfast.lab.Lab;
@@ -49,7 +52,7 @@ class LeftoverContainerSoakTest {
         // The pause makes Swarm choose another host for the replacement, as it does in two of three cases.
         Swarm.setAvailability(manager, "h2", "pause");
         home.docker("restart", leftover);
-        Await.until("the move", Await.LIMIT, () -> status(manager).contains("without its data"));
+        waitFor("the move").until(() -> status(manager).contains("without its data"));
         Swarm.setAvailability(manager, "h2", "active");
         String status = status(manager);
         System.out.println(status);
@@ -66,24 +69,27 @@ class LeftoverContainerSoakTest {
         home.docker(
                 "run", "--detach", "--name=look", "--volume=db:/data", Dockerd.IMAGE, "/bin/busybox", "sleep", "9999");
         home.docker("kill", leftover);
-        Await.until(
-                "the leftover to be gone", Await.LIMIT, () -> !status(manager).contains(leftover));
-        Await.holdsFor(
+        waitFor("the leftover to be gone").until(() -> !status(manager).contains(leftover));
+        holdsFor(
                 "the command to be withheld",
                 Duration.ofSeconds(8),
                 () -> !status(manager).contains("node.hostname==h2"));
         System.out.println(status(manager));
         home.docker("kill", "look");
-        Matcher moveBack = Await.value("the command that moves db back", Await.LIMIT, () -> {
-            Matcher command = Pattern.compile("docker (service update --constraint-add node.hostname==h2 db)")
-                    .matcher(status(manager));
-            return command.find() ? command : null;
-        });
+        Matcher moveBack = waitFor("the command that moves db back")
+                .until(
+                        () -> {
+                            Matcher command = Pattern.compile(
+                                            "docker (service update --constraint-add node.hostname==h2 db)")
+                                    .matcher(status(manager));
+                            return command.find() ? command : null;
+                        },
+                        notNullValue());
         manager.docker(moveBack.group(1)
                 .replace("update", "update --detach --no-resolve-image")
                 .split(" "));
         String restarted = awaitContainers(home, 1).getFirst();
-        Await.untilEqual("the problems", Await.LIMIT, agent::problems, List.of());
+        waitFor("the problems").until(agent::problems, equalTo(List.of()));
         assertThat(home.readVolume("db", "second-writer")).isEmpty();
 
         // The service is pinned now, so the replacement starts beside the restarted container.
@@ -106,7 +112,7 @@ class LeftoverContainerSoakTest {
         manager.docker("service", "rm", "db");
         createService(manager, "--constraint=node.hostname==h2");
         awaitContainers(home, 2);
-        Await.until("the overlap to be seen", Await.LIMIT, () -> status(manager).contains(removed));
+        waitFor("the overlap to be seen").until(() -> status(manager).contains(removed));
         home.dockerSucceeds("kill", removed);
         awaitAlert("volume-shared/db/" + removed);
         awaitOnlyWarnings(agent);
@@ -136,34 +142,36 @@ class LeftoverContainerSoakTest {
     }
 
     private static List<String> awaitContainers(Dockerd engine, int count) {
-        return Await.value(count + " containers", Await.LIMIT, () -> {
-            List<String> ids = engine.docker("ps", "--quiet").lines().toList();
-            return ids.size() == count ? ids : null;
-        });
+        return waitFor(count + " containers")
+                .until(
+                        () -> {
+                            List<String> ids =
+                                    engine.docker("ps", "--quiet").lines().toList();
+                            return ids.size() == count ? ids : null;
+                        },
+                        notNullValue());
     }
 
     private static void awaitProblem(AgentProcess agent, String code) {
-        Await.until(code, Await.LIMIT, () -> agent.problems().contains(code));
+        waitFor(code).until(() -> agent.problems().contains(code));
     }
 
     private static void awaitOnlyWarnings(AgentProcess agent) {
-        Await.until(
-                "no error to be left",
-                Await.LIMIT,
-                () -> !agent.cluster()
+        waitFor("no error to be left")
+                .until(() -> !agent.cluster()
                         .path("problems")
                         .findValuesAsText("severity")
                         .contains("error"));
     }
 
     private Message awaitAlert(String key) {
-        Message alert = Await.value(
-                "the alert " + key,
-                Await.LIMIT,
-                () -> messages.stream()
-                        .filter(message -> message.firing().contains(key))
-                        .findFirst()
-                        .orElse(null));
+        Message alert = waitFor("the alert " + key)
+                .until(
+                        () -> messages.stream()
+                                .filter(message -> message.firing().contains(key))
+                                .findFirst()
+                                .orElse(null),
+                        notNullValue());
         assertThat(alert.critical()).isTrue();
         return alert;
     }

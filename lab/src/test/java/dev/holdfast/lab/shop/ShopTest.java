@@ -1,9 +1,9 @@
 package dev.holdfast.lab.shop;
 
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.lab.AgentCluster;
-import dev.holdfast.lab.Await;
 import dev.holdfast.lab.Dockerd;
 import dev.holdfast.lab.Host;
 import dev.holdfast.lab.Lab;
@@ -37,14 +37,14 @@ class ShopTest {
             assertThat(before.lost()).isZero();
 
             engine.docker("service", "scale", "--detach", store.service() + "=0");
-            Await.until(
-                    "the volume to be removed", LIMIT, () -> engine.dockerSucceeds("volume", "rm", store.service()));
+            waitFor("the volume to be removed", LIMIT)
+                    .until(() -> engine.dockerSucceeds("volume", "rm", store.service()));
             engine.docker("service", "scale", "--detach", store.service() + "=1");
             assertThat(orders.count(LIMIT).lost()).isPositive().isGreaterThanOrEqualTo(before.acknowledged());
 
             assertThat(Shop.hadTwoWriters(store, engine)).isFalse();
             engine.docker("service", "scale", "--detach", store.service() + "=2");
-            Await.until("the second writer", LIMIT, () -> Shop.hadTwoWriters(store, engine));
+            waitFor("the second writer", LIMIT).until(() -> Shop.hadTwoWriters(store, engine));
         }
     }
 }

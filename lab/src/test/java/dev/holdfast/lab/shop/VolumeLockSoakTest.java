@@ -1,13 +1,15 @@
 package dev.holdfast.lab.shop;
 
+import static dev.holdfast.lab.Polling.holdsFor;
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.lab.AlertReceiver;
 import dev.holdfast.lab.AlertReceiver.Message;
-import dev.holdfast.lab.Await;
 import dev.holdfast.lab.Dockerd;
 import dev.holdfast.lab.EndToEnd;
 import dev.holdfast.lab.Lab;
+import dev.holdfast.lab.Polling;
 import dev.holdfast.lab.Swarm;
 import dev.holdfast.lab.SwarmCluster;
 import java.io.IOException;
@@ -67,7 +69,7 @@ class VolumeLockSoakTest {
             orders.put(engine, new Orders(Store.POSTGRES, List.of(engine.host()), () -> addressOn(engine)));
             lab.closeWithLab(orders.get(engine));
         }
-        orders.values().forEach(client -> client.awaitWrites(Await.LIMIT));
+        orders.values().forEach(client -> client.awaitWrites(Polling.LIMIT));
 
         run("two deploys", List.of(worker), () -> {
             forceUpdate(manager, "db");
@@ -105,7 +107,7 @@ class VolumeLockSoakTest {
                 () -> manager.docker("node", "ls", "--format={{.Status}} {{.Availability}}")
                         .equals("Ready Active\nReady Active"));
         await("db to have one container", () -> containers(worker).size() == 1);
-        orders.get(worker).awaitWrites(Await.LIMIT);
+        orders.get(worker).awaitWrites(Polling.LIMIT);
         assertThat(volumeAlerts()).isEmpty();
 
         String restarted = containers(worker).getFirst();
@@ -130,7 +132,7 @@ class VolumeLockSoakTest {
         // PostgreSQL checks its lock file once a minute, so the loss of writes can take that long to show.
         letPass(90);
         orders.forEach((engine, client) -> {
-            Orders.Count count = client.count(Await.LIMIT, List.of(addressOn(engine)));
+            Orders.Count count = client.count(Polling.LIMIT, List.of(addressOn(engine)));
             System.out.println(engine.host() + " with Docker " + engine.version() + ": " + count);
             assertThat(count.lost()).isZero();
         });
@@ -146,8 +148,8 @@ class VolumeLockSoakTest {
         // Without the wrapper, the same checks must fail.
         manager.docker("service", "rm", "each");
         create(manager, "each", "exec docker-entrypoint.sh postgres", "--mode=global");
-        Await.until("a second server", Await.LIMIT, () -> Shop.hadTwoWriters(Store.POSTGRES, worker));
-        Await.until("an alert about it", Await.LIMIT, () -> volumeAlerts().size() > 1);
+        waitFor("a second server").until(() -> Shop.hadTwoWriters(Store.POSTGRES, worker));
+        waitFor("an alert about it").until(() -> volumeAlerts().size() > 1);
     }
 
     private static String wrapperFromGuide() throws IOException {
@@ -192,7 +194,7 @@ class VolumeLockSoakTest {
                 List<String> now = containers(engine);
                 return now.size() == 1 && Collections.disjoint(before, now);
             });
-            orders.get(engine).awaitWrites(Await.LIMIT);
+            orders.get(engine).awaitWrites(Polling.LIMIT);
         }
         assertThat(orders.keySet()).noneMatch(engine -> Shop.hadTwoWriters(Store.POSTGRES, engine));
         System.out.printf(
@@ -202,7 +204,7 @@ class VolumeLockSoakTest {
 
     /** Waits for the condition, and keeps track of {@link #mostContainers} in the meantime. */
     private void await(String what, BooleanSupplier condition) {
-        Await.until(what, Await.LIMIT, () -> {
+        waitFor(what).until(() -> {
             orders.keySet()
                     .forEach(engine -> mostContainers =
                             Math.max(mostContainers, containers(engine).size()));
@@ -211,7 +213,7 @@ class VolumeLockSoakTest {
     }
 
     private void letPass(int seconds) {
-        Await.holdsFor(
+        holdsFor(
                 "one server on each volume",
                 Duration.ofSeconds(seconds),
                 () -> orders.keySet().stream().noneMatch(engine -> Shop.hadTwoWriters(Store.POSTGRES, engine)));

@@ -1,11 +1,13 @@
 package dev.holdfast.lab.shop;
 
+import static dev.holdfast.lab.Polling.holdsFor;
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.hamcrest.Matchers.equalTo;
 
 import dev.holdfast.lab.AgentCluster;
 import dev.holdfast.lab.AgentProcess;
 import dev.holdfast.lab.AlertReceiver;
-import dev.holdfast.lab.Await;
 import dev.holdfast.lab.Dockerd;
 import dev.holdfast.lab.EndToEnd;
 import dev.holdfast.lab.Examples;
@@ -169,7 +171,7 @@ class WeekSoakTest {
         first.host().write("pins.yml", VERSION + printed.substring(printed.indexOf("services:\n")));
         awaitFinding("service-not-pinned", false);
         awaitFinding("pin-not-in-stack-file", true);
-        Await.holdsFor(
+        holdsFor(
                 "the stores keep running",
                 SETTLE,
                 () -> orders.keySet().stream().allMatch(store -> starts(store) == 1));
@@ -178,7 +180,7 @@ class WeekSoakTest {
     private void deployWithPins() {
         int before = starts(Store.POSTGRES);
         deploy("friday", "stack.yml,pins.yml");
-        Await.until("the new release", LIMIT, () -> starts(Store.POSTGRES) > before);
+        waitFor("the new release", LIMIT).until(() -> starts(Store.POSTGRES) > before);
         awaitFinding("pin-not-in-stack-file", false);
         assertThat(holdfast("pin")).isEqualTo("No running service needs a pin.\n");
     }
@@ -194,10 +196,8 @@ class WeekSoakTest {
     private void reboot(Dockerd engine) {
         Dockerd other = engine.equals(first) ? cluster.managers().getLast() : first;
         machines.shutDown(engine);
-        Await.until(
-                engine.host() + " to be down",
-                LIMIT,
-                () -> Swarm.nodes(other).stream()
+        waitFor(engine.host() + " to be down", LIMIT)
+                .until(() -> Swarm.nodes(other).stream()
                         .anyMatch(node -> node.name().equals(engine.host().name())
                                 && node.state().equals("down")));
         machines.powerOn(List.of(engine));
@@ -212,8 +212,8 @@ class WeekSoakTest {
     private void maintain(Dockerd engine) {
         String node = engine.host().name();
         Swarm.setAvailability(first, node, "drain");
-        Await.untilEqual("the tasks of " + node, LIMIT, () -> engine.docker("ps", "--quiet"), "");
-        Await.until("the proxy", LIMIT, () -> web.isServedBy(1));
+        waitFor("the tasks of " + node, LIMIT).until(() -> engine.docker("ps", "--quiet"), equalTo(""));
+        waitFor("the proxy", LIMIT).until(() -> web.isServedBy(1));
         System.out.println(machines.agent(engine).command("maintenance", "on"));
         restartDocker(engine);
         Swarm.setAvailability(first, node, "active");
@@ -235,7 +235,7 @@ class WeekSoakTest {
 
         action.run();
         awaitHealthy();
-        Await.holdsFor("time to pass", SETTLE, () -> true);
+        holdsFor("time to pass", SETTLE, () -> true);
         awaitHealthy();
         Duration webAway = web.takeLongest();
         Duration dnsAway = dns.takeLongest();
@@ -248,37 +248,33 @@ class WeekSoakTest {
 
     private void awaitHealthy() {
         cluster.awaitAllManagers(LIMIT);
-        Await.until(
-                "all nodes to be ready",
-                LIMIT,
-                () -> Swarm.nodes(first).stream()
+        waitFor("all nodes to be ready", LIMIT)
+                .until(() -> Swarm.nodes(first).stream()
                                 .filter(node -> node.state().equals("ready"))
                                 .count()
                         == 3);
-        Await.until("the proxy", LIMIT, () -> web.isServedBy(1));
+        waitFor("the proxy", LIMIT).until(() -> web.isServedBy(1));
         cluster.engines()
-                .forEach(engine -> Await.untilEqual(
-                        "the peers of " + engine.host(),
-                        LIMIT,
-                        () -> machines.agent(engine)
-                                .status()
-                                .at("/peers/connected")
-                                .asInt(),
-                        2));
-        Await.until("both name servers", LIMIT, () -> dns.isServedBy(2));
+                .forEach(engine -> waitFor("the peers of " + engine.host(), LIMIT)
+                        .until(
+                                () -> machines.agent(engine)
+                                        .status()
+                                        .at("/peers/connected")
+                                        .asInt(),
+                                equalTo(2)));
+        waitFor("both name servers", LIMIT).until(() -> dns.isServedBy(2));
         orders.values().forEach(written -> written.awaitWrites(LIMIT));
     }
 
     private void awaitFinding(String code, boolean present) {
-        Await.untilEqual(
-                "the presence of " + code,
-                LIMIT,
-                () -> machines.agent(first)
-                        .cluster()
-                        .path("problems")
-                        .findValuesAsText("code")
-                        .contains(code),
-                present);
+        waitFor("the presence of " + code, LIMIT)
+                .until(
+                        () -> machines.agent(first)
+                                .cluster()
+                                .path("problems")
+                                .findValuesAsText("code")
+                                .contains(code),
+                        equalTo(present));
     }
 
     private void checkData(Store store, Orders written) {
