@@ -1,6 +1,9 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.hamcrest.Matchers.equalTo;
+import static org.hamcrest.Matchers.notNullValue;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
@@ -98,14 +101,14 @@ class StatusPageStatesTest {
                         new ServerSentEvents(feed),
                         new HttpServerStatus());
                 Browser browser = Browser.start(directory)) {
-            InetSocketAddress address = Await.value(
-                    "the page to be served", SOON, () -> api.address().orElse(null));
+            InetSocketAddress address = waitFor("the page to be served", SOON)
+                    .until(() -> api.address().orElse(null), notNullValue());
             for (String name : new TreeSet<>(states.root().keySet())) {
                 Config state = states.getConfig(name);
                 feed.publish(state);
                 browser.open("http://127.0.0.1:" + address.getPort() + "/");
                 List<String> says = state.getStringList("says");
-                Await.until(name + " to say " + says, SOON, () -> {
+                waitFor(name + " to say " + says, SOON).until(() -> {
                     String text = text(browser);
                     return says.stream().allMatch(text::contains);
                 });
@@ -126,10 +129,7 @@ class StatusPageStatesTest {
                 }
             }
             browser.open("http://127.0.0.1:" + address.getPort() + "/runbooks#host-unreachable");
-            Await.until(
-                    "the runbook to be shown",
-                    SOON,
-                    () -> browser.text(":target").equals("host-unreachable"));
+            waitFor("the runbook to be shown", SOON).until(() -> browser.text(":target"), equalTo("host-unreachable"));
             assertThat(browser.errors()).isEmpty();
         }
     }
