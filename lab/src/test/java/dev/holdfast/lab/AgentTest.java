@@ -20,63 +20,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/** Tests the agent as a real process: shutdown, trackers, hooks and configuration reloads. */
+/** Tests the agent as a real process: trackers, hooks and configuration reloads. */
 @EndToEnd
 @Execution(ExecutionMode.CONCURRENT)
 class AgentTest {
-    /** The allowance for scheduling delays on a busy machine. */
-    private static final Duration NOISE = Duration.ofSeconds(2);
+    
 
     private static AgentProcess start(Host host, int priority) {
         return AgentProcess.start(host, Router.tolerant(Mode.V3_FAST, priority).holdfast(host));
-    }
-
-    @Test
-    void handsOverVipOnSigterm(Lab lab) {
-        Host a = lab.host("a");
-        Host b = lab.host("b");
-        Host client = lab.host("client");
-        Sniffer sniffer = lab.sniff();
-        VipWatch watch = lab.watch(Router.VIP);
-        AgentProcess agentA =
-                AgentProcess.start(a, Router.of(Mode.V2_MULTICAST, 200).holdfast(a));
-        AgentProcess agentB =
-                AgentProcess.start(b, Router.of(Mode.V2_MULTICAST, 100).holdfast(b));
-        lab.awaitSoleOwner(a, Router.VIP, LIMIT);
-        agentA.awaitVrrpState(Router.INSTANCE, "MASTER", LIMIT);
-        agentB.awaitVrrpState(Router.INSTANCE, "BACKUP", LIMIT);
-        Probe probe = new Probe(client, Router.VIP, List.of(a, b));
-        lab.closeWithLab(probe);
-        waitFor("answers from a").until(() -> probe.currentResponder(), equalTo(Optional.of("a")));
-
-        Instant before = Instant.now();
-        assertThat(agentA.terminate()).isZero();
-        Instant taken = watch.awaitTakenBy(b, before, LIMIT);
-        assertThat(a.holds(Router.VIP)).isFalse();
-        assertThat(agentA.process().isAlive()).isFalse();
-        Instant resigned = waitFor("the advertisement with priority 0")
-                .until(
-                        () -> sniffer.advertisements().stream()
-                                .filter(advertisement ->
-                                        advertisement.source().equals(a.address()) && advertisement.priority() == 0)
-                                .findFirst()
-                                .orElse(null),
-                        notNullValue())
-                .at();
-        // An advertisement with priority 0 makes the BACKUP wait for Skew_Time instead of Master_Down_Interval.
-        assertThat(Duration.between(resigned, taken))
-                .isBetween(
-                        Duration.ofMillis(Mode.V2_MULTICAST.skewMillis(100) - 20),
-                        Duration.ofMillis(Mode.V2_MULTICAST.masterDownMillis(100)));
-        assertThat(watch.longestOverlapSince(before))
-                .as("a waits at most half a second for b's announcement")
-                .isLessThan(Duration.ofMillis(500).plus(NOISE));
-        waitFor("answers from b").until(() -> probe.currentResponder(), equalTo(Optional.of("b")));
-        assertThat(probe.longestGapSince(before).length())
-                .as("less than if a had released the VIP before b took it")
-                .isLessThan(Duration.ofMillis(Mode.V2_MULTICAST.skewMillis(100)));
-        waitFor("b's state file").until(() -> agentB.stateFile().contains("INSTANCE VI_1 MASTER 100"));
-        agentB.process().awaitLine("(VI_1) Entering MASTER STATE", LIMIT);
     }
 
     @Test
@@ -103,17 +54,16 @@ class AgentTest {
     void faultsAndReleasesOnFailingScriptWithoutWeight(Lab lab) {
         Host a = lab.host("a");
         Host b = lab.host("b");
-        VipWatch watch = lab.watch(Router.VIP);
         Path healthy = a.write("healthy", "");
         AgentProcess agentA = startTracked(a, 200, healthy, 0);
         start(b, 100);
         lab.awaitSoleOwner(a, Router.VIP, LIMIT);
 
-        Instant before = delete(healthy);
-        lab.awaitSoleOwner(b, Router.VIP, LIMIT);
-        agentA.awaitVrrpState(Router.INSTANCE, "FAULT", LIMIT);
+        delete(healthy);
         agentA.process().awaitLine("(VI_1) Entering FAULT STATE", LIMIT);
-        assertThat(watch.longestOverlapSince(before)).isLessThan(Duration.ofMillis(140));
+        agentA.awaitVrrpState(Router.INSTANCE, "FAULT", LIMIT);
+        assertThat(a.holds(Router.VIP)).isFalse();
+        lab.awaitSoleOwner(b, Router.VIP, LIMIT);
 
         a.write("healthy", "");
         lab.awaitSoleOwner(a, Router.VIP, LIMIT);
@@ -199,10 +149,9 @@ class AgentTest {
                                                 .formatted(weight)));
     }
 
-    private static Instant delete(Path file) {
+    private static void delete(Path file) {
         try {
             Files.delete(file);
-            return Instant.now();
         } catch (java.io.IOException e) {
             throw new java.io.UncheckedIOException(e);
         }

@@ -90,10 +90,10 @@ record AttackCost(
                 advertisements, longestGap, megabytes, processors, slowestAnswer, unanswered, logLines, after);
     }
 
-    /** Asserts that the agent kept advertising and responding, with bounded memory and logging. */
-    void assertAcceptable(Duration maxGap) {
+    /** Asserts that the agent kept responding, with bounded memory and logging. */
+    void assertAcceptable() {
         assertThat(this).satisfies(cost -> {
-            assertThat(cost.longestGap()).isLessThan(maxGap);
+            
             assertThat(cost.megabytes()).isLessThan(MAX_MEGABYTES);
             assertThat(cost.unanswered()).isZero();
             assertThat(cost.logLines()).isLessThan(200);

@@ -43,12 +43,10 @@ class AttackTest {
     private static final Duration LENGTH = Duration.ofSeconds(Long.getLong("holdfast.attack.seconds", 10));
 
     /**
-     * The longest allowed gap between advertisements, which are due every 100 ms. If other tests run concurrently, the
-     * gap only has to be short enough to avoid a failover.
+     * The longest allowed gap between advertisements, which are due every 100 ms. It only applies to the measurements of
+     * {@code ./dev soak attack}. The regular test checks that no failover happens.
      */
-    private static final Duration GAP_ALONE = Duration.ofMillis(150);
-
-    private static final Duration GAP_BESIDE_OTHERS = Duration.ofMillis(Mode.V3_FAST.masterDownMillis(100));
+    private static final Duration LONGEST_GAP = Duration.ofMillis(150);
 
     /**
      * The two agents and three attackers: one on a third host, one on the other agent's host, and one on the target's
@@ -138,7 +136,7 @@ class AttackTest {
 
     @Test
     void keepsAdvertisementsAndRolesUnderAllAttacks(Lab lab) {
-        attack(lab, EnumSet.allOf(Attack.class), false).assertAcceptable(GAP_BESIDE_OTHERS);
+        attack(lab, EnumSet.allOf(Attack.class), false).assertAcceptable();
     }
 
     @Test
@@ -176,7 +174,8 @@ class AttackTest {
         if (!table.isEmpty()) {
             Files.writeString(Path.of(table), cost.row(name), StandardOpenOption.CREATE, StandardOpenOption.APPEND);
         }
-        cost.assertAcceptable(GAP_ALONE);
+        cost.assertAcceptable();
+assertThat(cost.longestGap()).as("%s", cost).isLessThan(LONGEST_GAP);
     }
 
     private static AttackCost attack(Lab lab, Set<Attack> attacks, boolean alone) {

@@ -95,7 +95,7 @@ class DataTest {
                     loseLeader(trial);
                     agent.awaitRefusal("data-at-risk", SwarmTrial.REJOIN);
                     assertThat(agent.tryCommand("status").out()).contains("make replicas global", "holdfast heal now");
-                    holdsFor("no forced recovery", SwarmTrial.SOON, () -> survivor.forceCalls() == 0);
+                    holdsFor("no forced recovery", SwarmTrial.WATCH, () -> survivor.forceCalls() == 0);
 
                     List<String> stopped = tasks(survivor);
                     agent.tryCommand(SwarmTrial.REJOIN, "heal", "now", "--yes").orThrow();
@@ -185,7 +185,7 @@ class DataTest {
             worker.host().exec("ip", "rule", "del", "ipproto", "tcp", "dport", "2377", "prohibit");
             waitFor("the worker to be back", SwarmTrial.REJOIN).until(() -> isListedAs(survivor, "w1", "ready"));
             if (frozen) {
-                holdsFor("one writer", SwarmTrial.SOON, () -> tasks(worker).size() <= 1);
+                holdsFor("one writer", SwarmTrial.WATCH, () -> tasks(worker).size() <= 1);
                 agent.process().signalAll("CONT");
             }
 
@@ -234,7 +234,7 @@ class DataTest {
             waitFor("both clients", SwarmTrial.REJOIN).until(() -> clientStates(survivor), equalTo(running));
             holdsFor(
                     "both clients",
-                    SwarmTrial.SOON,
+                    SwarmTrial.WATCH,
                     () -> clientStates(survivor).equals(running));
         });
     }

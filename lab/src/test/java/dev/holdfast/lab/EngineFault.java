@@ -48,8 +48,7 @@ enum EngineFault implements SwarmTrial.Scenario {
             });
             Instant cut = Instant.now();
             lost(trial).forEach(engine -> engine.host().link().cut());
-            // The delays of all calls before the forced recovery add up. We measured 56 s and 65 s.
-            QuorumLoss.awaitRecovery(trial, survivor(trial), cut, Duration.ofSeconds(80));
+            QuorumLoss.awaitRecovery(trial, survivor(trial), cut);
             reconnectLostManagers(trial, 1);
         }
     },
@@ -69,7 +68,7 @@ enum EngineFault implements SwarmTrial.Scenario {
             });
             Instant cut = Instant.now();
             lost(trial).forEach(engine -> engine.host().link().cut());
-            QuorumLoss.awaitRecovery(trial, survivor, cut, Duration.ofMinutes(2));
+            QuorumLoss.awaitRecovery(trial, survivor, cut);
             reconnectLostManagers(trial, 1);
         }
     },

@@ -136,7 +136,7 @@ enum Fault {
             Firewall.drop(routers.first().host(), Firewall.Direction.INPUT);
             routers.assertStableSince(injectedAt);
             Firewall.open(routers.first().host());
-            routers.assertUnmovedSince(injectedAt, Duration.ZERO);
+            routers.assertUninterruptedSince(injectedAt);
             return injectedAt;
         }
     },
@@ -168,7 +168,7 @@ enum Fault {
                     "10\\.77\\.0\\.100/24 disappeared from eth0 while MASTER, removed by (ip \\(process \\d+\\)|process \\d+, which has since exited); restored");
             awaitLogged(routers.first(), logStart, "fd00:77::100/64 disappeared from eth0 while MASTER; restored");
             routers.awaitOwners(Set.of(routers.first()));
-            routers.assertUnmovedSince(injectedAt, Duration.ofMillis(250));
+            routers.assertUnmovedSince(injectedAt);
             return injectedAt;
         }
     },
@@ -224,7 +224,7 @@ enum Fault {
                         .as("the agent uses the fake clock")
                         .isBetween(offset.minusSeconds(20), offset.plusSeconds(5));
                 routers.assertStableSince(injectedAt);
-                routers.assertUnmovedSince(injectedAt, Duration.ZERO);
+                routers.assertUninterruptedSince(injectedAt);
             }
             FakeClock.set(routers.first().host(), Duration.ofHours(-1));
             Instant restored = unplugAndPlug(routers);

@@ -92,7 +92,11 @@ class HandoverTest {
         holdsFor("b owns the VIP", Duration.ofSeconds(1), () -> b.holds(Router.VIP));
         assertThat(probe.lostSince(asked)).as("lost probes").isLessThanOrEqualTo(LOST);
         switch (trigger) {
-            case TERM -> assertThat(master.process().awaitExit(LIMIT)).isZero();
+            case TERM -> {
+                assertThat(master.process().awaitExit(LIMIT)).isZero();
+                // The agent only names its successor if it has kept the VIP until that host took over.
+                assertThat(master.log()).contains("stopped (" + b.address() + " took over");
+            }
             case COMMAND -> {
                 assertThat(output).startsWith("VI_1: " + b.address() + " took over after ");
                 master.process().awaitLine("Entering BACKUP STATE: handed over on request", LIMIT);

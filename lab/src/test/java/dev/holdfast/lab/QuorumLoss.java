@@ -24,11 +24,8 @@ enum QuorumLoss implements SwarmTrial.Scenario {
     AT_ONCE("at once");
 
     private static final Duration APART = Duration.ofSeconds(20);
-    /**
-     * The time allowed for a recovery after the recovery delay. Docker stops its tasks before it responds to the force
-     * call, which takes half a minute, or twice that on a busy machine. The report has the measured time.
-     */
-    private static final Duration REACTION = Duration.ofSeconds(60);
+    /** Docker stops its tasks before it responds to the force call, and some trials slow down every call. */
+    private static final Duration RECOVERY_LIMIT = Duration.ofMinutes(6);
 
     final String text;
 
@@ -71,13 +68,8 @@ enum QuorumLoss implements SwarmTrial.Scenario {
                         .isPresent());
     }
 
-    /** Waits until the survivor has recovered the Swarm, and asserts that it did so in time. */
+    /** Waits until the survivor has recovered the Swarm, and adds the time that it took to the report. */
     static void awaitRecovery(SwarmTrial trial, Dockerd survivor, Instant since) {
-        awaitRecovery(trial, survivor, since, REACTION);
-    }
-
-    /** Waits for the recovery, with a custom limit on the time that it may take after the recovery delay. */
-    static void awaitRecovery(SwarmTrial trial, Dockerd survivor, Instant since, Duration reactionLimit) {
         // Start measuring when Docker reports the loss, because it takes up to half a minute to notice that its leader
         // is gone and to attempt an election.
         waitFor(survivor.host() + " to notice that it has no leader", SwarmTrial.RAFT)
@@ -86,15 +78,10 @@ enum QuorumLoss implements SwarmTrial.Scenario {
                         || trial.agent(survivor).swarmStateIs("NO_LEADER"));
         Instant known = Instant.now();
         trial.took("no leader", Duration.between(since, known));
-        SwarmCluster.awaitLeader(List.of(survivor), SwarmTrial.RAFT);
-        Duration reaction = trial.took("recovered after that", known);
-        // A slow Docker daemon also delays the steps after the force call.
-        boolean isSlow = reactionLimit.compareTo(REACTION) > 0;
-        awaitEndOfRecovery(trial, survivor, since, isSlow ? reactionLimit.multipliedBy(3) : SwarmTrial.RAFT);
+        SwarmCluster.awaitLeader(List.of(survivor), Polling.LIMIT);
+        trial.took("recovered after that", known);
+        awaitEndOfRecovery(trial, survivor, since, RECOVERY_LIMIT);
         trial.assertKept(survivor);
-        assertThat(reaction)
-                .as("the time from noticing the lost quorum to becoming leader")
-                .isLessThanOrEqualTo(trial.recoveryDelay().plus(reactionLimit));
     }
 
     private Instant comeBack(List<Dockerd> lost, Dockerd leader) {

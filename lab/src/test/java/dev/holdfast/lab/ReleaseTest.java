@@ -1,5 +1,7 @@
 package dev.holdfast.lab;
 
+import java.util.stream.Collectors;
+import dev.holdfast.vrrp.election.TransitionReason;
 import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.hamcrest.Matchers.equalTo;
@@ -112,6 +114,17 @@ class ReleaseTest {
         return host.run("sh", "-ec", script).orThrow().out();
     }
 
+    /** Asserts that each MASTER kept the VIP until a successor had taken it, and that no host waited for a timeout. */
+    private static void assertOnlyHandoversSince(Instant since, List<Debian> hosts) {
+        String journals = hosts.stream()
+                .map(host -> on(host, "journalctl --unit holdfast --output cat --since @" + since.getEpochSecond()))
+                .collect(Collectors.joining());
+
+        assertThat(journals)
+                .contains(TransitionReason.MASTER_RESIGNED.text(), " took over with priority ")
+                .doesNotContain(TransitionReason.MASTER_DOWN.text(), "no other host took over");
+    }
+
     /** Covers both Debian 13 and Debian 12. */
     @Test
     void threeHostsInstallAndKeepVipThroughUpgrade(Lab lab) {
@@ -164,9 +177,8 @@ class ReleaseTest {
                             && lab.ownersOf(Router.VIP).size() == 1);
         }
 
-        assertThat(probe.longestGapSince(upgrade).length())
-                .as("a failover without a handover takes three advertisement intervals")
-                .isLessThan(Duration.ofSeconds(2));
+        assertOnlyHandoversSince(upgrade, hosts);
+waitFor("an answer after the upgrade", SOON).until(() -> probe.currentResponder().isPresent());
     }
 
     /**
@@ -326,7 +338,8 @@ class ReleaseTest {
         Instant began = Instant.now();
         assertThat(play(hosts, upgrade).orThrow().out()).containsPattern("(?s)(changed=1 .*){2}");
         hosts.forEach(host -> assertThat(on(host, "dpkg-query --show holdfast")).endsWith(NEW + "\n"));
-        assertThat(probe.longestGapSince(began).length()).isLessThan(Duration.ofSeconds(2));
+        assertOnlyHandoversSince(began, hosts);
+waitFor("an answer after the upgrade", SOON).until(() -> probe.currentResponder().isPresent());
 
         // When the first host is reinstalled, it must never create a second cluster.
         on(first, "apt-get purge -y holdfast && rm -rf /etc/holdfast /var/lib/holdfast");

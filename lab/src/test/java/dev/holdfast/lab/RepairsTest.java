@@ -154,7 +154,7 @@ class RepairsTest {
                     waitFor("db to run", SwarmTrial.RAFT)
                             .until(() -> !containers(worker, "db").isEmpty());
                     awaitChecked(trial, trial.manager(1));
-                    SwarmTrial.pass(SwarmTrial.SOON);
+                    SwarmTrial.pass(SwarmTrial.WATCH);
                     trial.manager(2).host().link().cut();
                     trial.agent(master).process().awaitLine("[services-still-running]", REPAIR);
                     assertThat(trial.agent(master).command("status", "localhost"))

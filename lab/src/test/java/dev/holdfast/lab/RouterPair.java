@@ -1,5 +1,6 @@
 package dev.holdfast.lab;
 
+import static org.hamcrest.Matchers.greaterThanOrEqualTo;
 import static dev.holdfast.lab.Polling.LIMIT;
 import static dev.holdfast.lab.Polling.holdsFor;
 import static dev.holdfast.lab.Polling.waitFor;
@@ -28,7 +29,7 @@ final class RouterPair {
     static final String VIP_6 = "fd00:77::100";
     static final List<String> VIPS = List.of(VIP_4, VIP_6);
     static final List<String> INSTANCES = List.of("VI_4", "VI_6");
-    private static final Duration STABLE_LIMIT = Duration.ofMinutes(1);
+    
     static final Duration INTERVAL = Duration.ofMillis(100);
     /** The VIPs' lifetime at this interval, which is the shortest automatic one. */
     static final Duration LIFETIME = Duration.ofSeconds(2);
@@ -37,8 +38,7 @@ final class RouterPair {
     private static final int LOW = 100;
     /** The delay until a test records an event, on a busy machine. */
     private static final Duration NOISE = Duration.ofMillis(300);
-    /** The time for a firewall change to take effect and for a router to react, when all cores are busy. */
-    private static final Duration BUSY = Duration.ofSeconds(3);
+    
 
     /** The VRRP implementation. */
     enum Program {
@@ -234,17 +234,27 @@ final class RouterPair {
     }
 
     /**
-     * Asserts that the pair has recovered. The MASTER advertises, the BACKUP receives, no VIP moves for longer than its
-     * lifetime, and since the repair two routers have only shared a VIP for as long as they needed to hear each other.
+     * Asserts that the pair has recovered. The second router yields as soon as it hears the first, the MASTER advertises,
+     * the BACKUP receives, and no VIP moves for longer than its lifetime.
      */
     void assertStableSince(Instant restored) {
-        // Retry, because a machine that stalls the MASTER for Master_Down_Interval causes a legitimate failover.
-        waitFor("the VIPs to stop moving", STABLE_LIMIT).until(this::staysStable);
-        for (VipWatch watch : watches.values()) {
-            assertThat(watch.longestOverlapSince(restored))
-                    .as("two owners after the repair: %s", watch.ownerships())
-                    .isLessThan(longestOverlap(restored));
+        if (second.isHoldfast()) {
+            assertYieldsOnHearingFirst(restored);
         }
+        // Retry, because a machine that stalls the MASTER for Master_Down_Interval causes a legitimate failover.
+        waitFor("the VIPs to stop moving").until(this::staysStable);
+    }
+
+    /** Counts advertisements instead of time. One would do, but the agent's metrics are up to half a second old. */
+    private void assertYieldsOnHearingFirst(Instant restored) {
+        String received = "holdfast_vrrp_advertisements_received_total";
+        Map<String, Double> before = new HashMap<>();
+        INSTANCES.forEach(instance -> before.put(instance, count(second, received, instance)));
+        before.forEach((instance, heard) -> waitFor("advertisements for " + instance + " to reach " + second)
+                .until(() -> count(second, received, instance), greaterThanOrEqualTo(heard + 10)));
+        watches.forEach((vip, watch) -> assertThat(second.host().holds(vip) && watch.takenBy(second.host(), restored).isEmpty())
+                .as("%s has owned %s ever since the repair: %s", second, vip, watch.ownerships())
+                .isFalse());
     }
 
     /** Returns whether the first router keeps the VIPs for two lifetimes' worth of advertisements. */
@@ -277,14 +287,6 @@ final class RouterPair {
                         || ownership.to().filter(end -> end.isAfter(quiet)).isPresent());
     }
 
-    /**
-     * Returns how long two owners may overlap. They normally hear each other within one interval. If a busy machine has
-     * stalled one of them, its VIPs remain until they expire or until it runs again.
-     */
-    private Duration longestOverlap(Instant since) {
-        return INTERVAL.plus(BUSY).plus(hasStalled(since) ? LIFETIME : Duration.ZERO);
-    }
-
     private boolean hasStalled(Instant since) {
         return !stallLines(since).isEmpty();
     }
@@ -301,23 +303,21 @@ final class RouterPair {
         return rival.isHoldfast() ? rival.agent().metric(metric, "vrrp_instance", instance) : 0;
     }
 
-    /**
-     * Asserts that only the first router has owned the VIPs since the given time, with no gap as long as
-     * {@code atMost}.
-     */
-    void assertUnmovedSince(Instant since, Duration atMost) {
+    /** Asserts that only the first router has owned the VIPs since the given time. */
+    void assertUnmovedSince(Instant since) {
         for (VipWatch watch : watches.values()) {
-            List<VipWatch.Ownership> ownerships = watch.ownerships().stream()
-                    .filter(ownership ->
-                            ownership.to().filter(end -> end.isBefore(since)).isEmpty())
-                    .toList();
-            assertThat(ownerships).allMatch(ownership -> ownership.host() == first.host());
-            for (int i = 1; i < ownerships.size(); i++) {
-                Instant gone = ownerships.get(i - 1).to().orElseThrow();
-                assertThat(Duration.between(gone, ownerships.get(i).from()))
-                        .as("without the VIP: %s", ownerships)
-                        .isLessThan(atMost);
-            }
+            assertThat(watch.ownerships())
+                    .filteredOn(ownership -> ownership.to().orElse(Instant.MAX).isAfter(since))
+                    .extracting(VipWatch.Ownership::host)
+                    .containsOnly(first.host());
+        }
+    }
+
+    /** Asserts that no router has acquired a VIP since the given time, not even one that it had just released. */
+    void assertUninterruptedSince(Instant since) {
+        assertUnmovedSince(since);
+        for (VipWatch watch : watches.values()) {
+            assertThat(watch.takenBy(first.host(), since)).isEmpty();
         }
     }
 

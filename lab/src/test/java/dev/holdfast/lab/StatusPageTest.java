@@ -54,7 +54,7 @@ class StatusPageTest {
         Instant cut = Instant.now();
         a.link().cut();
         watch.awaitTakenBy(b, cut, SOON);
-        waitFor("the page to be live from b", Duration.ofSeconds(2))
+        waitFor("the page to be live from b", SOON)
                 .until(() -> browser.text("#self").startsWith("on b")
                         && browser.text("#live").equals("Live"));
     }

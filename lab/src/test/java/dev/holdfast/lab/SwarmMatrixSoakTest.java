@@ -113,7 +113,7 @@ class SwarmMatrixSoakTest {
                     .isTrue();
             SwarmCluster.awaitLeader(trial.managersExcept(List.of(master)), SwarmTrial.RAFT);
             trial.agent(master).awaitSwarmState("NO_LEADER", SwarmTrial.RAFT);
-            SwarmTrial.pass(trial.recoveryDelay().plus(SwarmTrial.SOON));
+            SwarmTrial.pass(trial.recoveryDelay().plus(SwarmTrial.WATCH));
             trial.assertForces(0);
             trial.assertRecovered(master.host().link().restore());
             trial.assertForces(0);
@@ -131,7 +131,7 @@ class SwarmMatrixSoakTest {
             trial.cluster().network().dropOutgoing(master.host(), SwarmCluster.hosts(others));
             SwarmCluster.awaitLeader(others, SwarmTrial.RAFT);
             trial.agent(master).awaitSwarmState("NO_LEADER", SwarmTrial.RAFT);
-            SwarmTrial.pass(trial.recoveryDelay().plus(SwarmTrial.SOON));
+            SwarmTrial.pass(trial.recoveryDelay().plus(SwarmTrial.WATCH));
             trial.assertForces(0);
             trial.agent(master).awaitRefusal("manager-may-be-blocked", SwarmTrial.SOON);
             // Their advertisements stop, but they still have the quorum.
@@ -163,7 +163,7 @@ class SwarmMatrixSoakTest {
             agent.awaitSwarmState("NO_LEADER", SwarmTrial.RAFT);
             holdsFor(
                     "m2 to keep the VIP",
-                    SwarmTrial.SOON,
+                    SwarmTrial.WATCH,
                     () -> !preferred.host().holds(Router.VIP));
             preferred.host().exec("iptables", "-D", "OUTPUT", "1");
             trial.assertRecovered(Instant.now());
@@ -183,9 +183,9 @@ class SwarmMatrixSoakTest {
             trial.waitOutDelay();
             host.exec("iptables", "-I", "OUTPUT", "-p", "tcp", "--dport", "2377", "-j", "REJECT");
             host.link().plug();
-            holdsFor("m2 to keep the VIP", SwarmTrial.SOON, () -> !host.holds(Router.VIP));
+            holdsFor("m2 to keep the VIP", SwarmTrial.WATCH, () -> !host.holds(Router.VIP));
             trial.agent(trial.manager(2)).process().kill();
-            waitFor("m1 to take over", Duration.ofSeconds(5)).until(() -> host.holds(Router.VIP));
+            waitFor("m1 to take over", SwarmTrial.SOON).until(() -> host.holds(Router.VIP));
             trial.agent(trial.manager(2)).restart();
             host.exec("iptables", "-D", "OUTPUT", "1");
             trial.assertRecovered(Instant.now());
@@ -331,7 +331,7 @@ class SwarmMatrixSoakTest {
             waitFor("a forced recovery", SwarmTrial.REJOIN)
                     .until(() -> trial.cluster().forceCalls() > 0);
             SwarmCluster.awaitLeader(survivors, SwarmTrial.RAFT);
-            SwarmTrial.pass(trial.recoveryDelay().plus(SwarmTrial.SOON));
+            SwarmTrial.pass(trial.recoveryDelay().plus(SwarmTrial.WATCH));
             trial.assertForces(1);
             lost.forEach(engine -> engine.host().link().restore());
             trial.assertRecovered(Instant.now());

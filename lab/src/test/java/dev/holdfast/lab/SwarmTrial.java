@@ -23,7 +23,10 @@ import org.jspecify.annotations.Nullable;
  * runs a failure scenario, and adds the result to the {@link MatrixReport}, whether it passed or failed.
  */
 final class SwarmTrial {
-    static final Duration SOON = Duration.ofSeconds(20);
+    /** The timeout for an outcome that does not depend on Raft. */
+    static final Duration SOON = Duration.ofMinutes(1);
+    /** How long a test watches for something that must not happen. */
+    static final Duration WATCH = Duration.ofSeconds(20);
     /**
      * The time allowed for Raft to notice a lost leader and to elect a new one. Each takes 10 to 20 s, or longer on a
      * busy machine.
@@ -132,7 +135,7 @@ final class SwarmTrial {
     /** Returns the final leaders. It retries, because a returning manager may briefly leave the Swarm without one. */
     private List<Dockerd> lastLeaders() {
         List<Dockerd> leaders = SwarmCluster.leaders(cluster.managers());
-        Instant end = Instant.now().plus(SOON);
+        Instant end = Instant.now().plus(WATCH);
         while (leaders.isEmpty() && Instant.now().isBefore(end)) {
             pass(Duration.ofSeconds(1));
             leaders = SwarmCluster.leaders(cluster.managers());

@@ -1,5 +1,6 @@
 package dev.holdfast.lab;
 
+import java.time.Instant;
 import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -41,14 +42,15 @@ class TcpConnectionsTest {
             assertThat(a.call(() -> TcpConnections.silencesTo(2377)))
                     .as("nothing was received yet")
                     .isEmpty();
-            accepted.getOutputStream().write(1);
+            Instant written = Instant.now();
+accepted.getOutputStream().write(1);
             waitFor("the silence to grow")
                     .until(() -> a.call(() -> TcpConnections.silencesTo(2377))
                                     .getOrDefault(raft.getAddress(), Duration.ZERO)
                                     .toMillis()
                             > 100);
             assertThat(a.call(() -> TcpConnections.silencesTo(2377)).get(raft.getAddress()))
-                    .isLessThan(Duration.ofSeconds(20));
+                    .isLessThan(written.until(Instant.now()).plusSeconds(1));
             b.link().cut();
             stalled.write(ByteBuffer.allocate(1));
             other.write(ByteBuffer.allocate(1));

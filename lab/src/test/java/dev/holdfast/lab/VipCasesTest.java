@@ -23,8 +23,7 @@ import org.junit.jupiter.api.Test;
 @Tag("soak")
 class VipCasesTest {
     private static final Duration SOON = Duration.ofSeconds(90);
-    /** This is well below the 30 s until Docker's first health check. */
-    private static final Duration PROMPTLY = Duration.ofSeconds(8);
+    private static final Duration WATCH = Duration.ofSeconds(8);
 
     private final AgentCluster joined = new AgentCluster();
     private Lab lab;
@@ -88,11 +87,11 @@ class VipCasesTest {
                 .forEach(engine ->
                         Examples.compose(engine, "exec -T dns busybox sh -c 'mkdir -p /tmp; touch /tmp/sick'"));
         awaitStatus("The health check of dns is failing on every host");
-        holdsFor("the VIP answers", PROMPTLY, this::resolves);
+        holdsFor("the VIP answers", WATCH, this::resolves);
 
         up(a, file("both_recreated"));
         up(b, file("both_recreated"));
-        lab.awaitSoleOwner(a.host(), ADDRESS, PROMPTLY);
+        lab.awaitSoleOwner(a.host(), ADDRESS, SOON);
         assertThat(resolves()).isTrue();
         assertThat(a.docker("ps")).contains("health: starting");
     }
@@ -134,7 +133,7 @@ class VipCasesTest {
         b.docker("run", "-d", "--publish=80:80", "--stop-signal=KILL", "labeled", "/bin/busybox", "httpd", "-f");
         awaitStatus("Port 53 is not published at the VIP");
         awaitStatus("is inherited from its image");
-        holdsFor("no host owns the VIP", PROMPTLY, () -> lab.ownersOf(ADDRESS).isEmpty());
+        holdsFor("no host owns the VIP", WATCH, () -> lab.ownersOf(ADDRESS).isEmpty());
 
         // The DNS how-to recommends this form, so that containers on the VIP's owner get their replies over UDP.
         b.host().exec("sysctl", "-w", "net.ipv4.ip_nonlocal_bind=1");
@@ -162,13 +161,13 @@ class VipCasesTest {
         lab.awaitSoleOwner(a.host(), VIP, SOON);
 
         web.stopListening(a);
-        lab.awaitSoleOwner(b.host(), VIP, PROMPTLY);
+        lab.awaitSoleOwner(b.host(), VIP, SOON);
         web.listen(a);
         web.stopListening(b);
-        lab.awaitSoleOwner(a.host(), VIP, PROMPTLY);
+        lab.awaitSoleOwner(a.host(), VIP, SOON);
         web.listen(b);
         a.host().exec("iptables", "-I", "DOCKER-USER", "-i", a.host().interfaceName(), "-j", "DROP");
-        lab.awaitSoleOwner(b.host(), VIP, PROMPTLY);
+        lab.awaitSoleOwner(b.host(), VIP, SOON);
         awaitStatus("service-unreachable");
     }
 

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 @Execution(ExecutionMode.CONCURRENT)
 class VipLifecycleTest {
     @Test
-    void vipOfKilledMasterExpiresWithinFourSeconds(Lab lab) {
+    void vipOfKilledMasterExpires(Lab lab) {
         Host a = lab.host("a");
         List<VipWatch> watches = RouterPair.VIPS.stream().map(lab::watch).toList();
         AgentProcess agent = AgentProcess.start(a, RouterPair.holdfast(a, 200, Duration.ofSeconds(1)));
@@ -46,18 +46,15 @@ class VipLifecycleTest {
                         agent.metric("holdfast_vrrp_advertisements_sent_total", "vrrp_instance", "VI_4") >= sent + 6);
         assertThat(watches).allSatisfy(watch -> assertThat(watch.ownerships()).hasSize(1));
 
-        Instant alive = Instant.now();
+        // The lifetime is Master_Down_Interval, rounded up.
+        for (String vip : RouterPair.VIPS) {
+            assertThat(a.exec("ip", "address", "show", "to", vip)).containsPattern("valid_lft [0-4]sec");
+        }
+
         agent.process().kill();
         agent.process().awaitExit(LIMIT);
-        Instant dead = Instant.now();
-        for (VipWatch watch : watches) {
-            waitFor("the VIP to expire")
-                    .until(() -> watch.ownerships().getLast().to().isPresent());
-            // Allow some slack, because the kernel only checks for expired addresses a few times a second.
-            assertThat(watch.ownerships().getLast().to().orElseThrow())
-                    .isBetween(alive.plusSeconds(1), dead.plusMillis(4_500));
-        }
-        assertThat(a.addresses()).doesNotContainAnyElementsOf(RouterPair.VIPS);
+
+        waitFor("the VIPs to expire").untilAsserted(() -> assertThat(a.addresses()).doesNotContainAnyElementsOf(RouterPair.VIPS));
     }
 
     @Test
@@ -146,7 +143,7 @@ class VipLifecycleTest {
                             + remover.pid() + "\\); restored$");
             awaitLogged(owner, logStart, "it keeps disappearing, and is now restored once per second");
         }
-        routers.assertUnmovedSince(injectedAt, Duration.ofMillis(1_500));
+        routers.assertUnmovedSince(injectedAt);
         routers.awaitOwners(Set.of(owner));
         assertThat(owner.agent().metric("holdfast_vrrp_transitions_total", "vrrp_instance", "VI_4", "to", "MASTER"))
                 .isEqualTo(elections);

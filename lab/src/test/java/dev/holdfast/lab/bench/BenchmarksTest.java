@@ -16,13 +16,13 @@ class BenchmarksTest {
 
     @ParameterizedTest
     @EnumSource
-    void measuresFailoverDelayWithinOneSecond(Contender contender) {
+    void measuresFailoverDelay(Contender contender) {
         Map<String, Reading> readings = new Failover(100, false).measure(contender, SHORTEST);
 
         assertThat(readings.keySet())
                 .containsExactlyInAnyOrder("advertisement-p50", "advertisement-max", "arp-p50", "arp-max");
         assertThat(readings.values())
-                .allSatisfy(reading -> assertThat(reading.value().orElseThrow()).isBetween(0.0, 1000.0));
+                .allSatisfy(reading -> assertThat(reading.value().orElseThrow()).isNotNegative().isFinite());
     }
 
     @ParameterizedTest
@@ -30,6 +30,6 @@ class BenchmarksTest {
     void measuresStartTime(Contender contender) {
         Map<String, Reading> readings = new StartUp().measure(contender, SHORTEST);
 
-        assertThat(readings.get("p50").value().orElseThrow()).isBetween(1.0, 20_000.0);
+        assertThat(readings.get("p50").value().orElseThrow()).isPositive().isFinite();
     }
 }

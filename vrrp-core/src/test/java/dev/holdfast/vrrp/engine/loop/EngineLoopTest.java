@@ -62,7 +62,7 @@ class EngineLoopTest {
     void timerClockMatchesJvmClock() throws Exception {
         long before = EngineLoop.now();
         long met = in(50).met.get(10, TimeUnit.SECONDS);
-        assertThat(met - before).isBetween(50 * MILLI, 5_000 * MILLI);
+        assertThat(met).isBetween(before + 50 * MILLI, EngineLoop.now());
     }
 
     @ParameterizedTest
