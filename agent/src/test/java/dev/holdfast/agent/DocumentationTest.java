@@ -1,5 +1,7 @@
 package dev.holdfast.agent;
 
+import picocli.CommandLine.MissingParameterException;
+import java.util.regex.MatchResult;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.agent.cli.Cli;
@@ -25,10 +27,13 @@ import org.junit.jupiter.params.provider.MethodSource;
 class DocumentationTest {
     private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
     private static final Pattern HOCON_BLOCK = Pattern.compile("```hocon\\n(.*?)```", Pattern.DOTALL);
-    /** Captures the arguments of a command that starts a line (group 1) or is inline code (group 2). */
-    private static final Pattern COMMAND_LINE =
-            Pattern.compile("(?m)^(?:sudo )?holdfast ([a-z-][^\n]*)$|`(?:sudo )?holdfast ([a-z][^`\n]*)`");
+    private static final Pattern SHELL_BLOCK = Pattern.compile("```sh\\n(.*?)```", Pattern.DOTALL);
+    /** Captures the arguments of a command at the start of a line, after a pipe or a list operator, or in a container. */
+    private static final Pattern COMMAND_IN_BLOCK =
+            Pattern.compile("(?m)(?:^ *|[|&;] |docker exec (?:-\\w+ )*holdfast )(?:sudo )?holdfast (?=([a-z-].*))");
 
+    private static final Pattern COMMAND_IN_PROSE = Pattern.compile("`(?:sudo )?holdfast ([a-z][^`\\n]*)`");
+    private static final Pattern SHELL_WORD = Pattern.compile("(?:\"[^\"]*\"|'[^']*'|\\S)+");
     private static final Pattern DEV_COMMAND = Pattern.compile("\\./dev (?!help)([a-z][a-z-]*)");
     private static final Pattern FILE_LINK = Pattern.compile("]\\((?!https:)([^)#]+)");
 
@@ -125,48 +130,41 @@ class DocumentationTest {
                 .hasDigest("SHA-256", "cb87e9e1ba319cf133a763f0b7898d725195b46585e5264428b7d164155fbc11");
     }
 
-    /** Returns the arguments of each {@code holdfast} command in a code block or in inline code. */
-    static Stream<String> commandLines() throws IOException {
-        return pages().stream()
-                .flatMap(page -> COMMAND_LINE.matcher(page).results())
-                .map(match -> match.group(1) == null ? match.group(2) : match.group(1))
-                // Cut off comments, redirections and following commands.
-                .map(line -> line.replaceFirst("\\s*(?:[#>|;]|&&).*", "").strip())
-                .distinct();
+    static Stream<String> commandsInCodeBlocks() throws IOException {
+        return argumentsOf(pages().stream()
+                .flatMap(page -> SHELL_BLOCK.matcher(page).results())
+                .map(block -> block.group(1).replace("\\\n", " "))
+                .flatMap(block -> COMMAND_IN_BLOCK.matcher(block).results()));
     }
 
-    /** Only the syntax is checked. A command may still fail because there is no configuration or agent. */
-    @ParameterizedTest
-    @MethodSource("commandLines")
-    void parsesEveryDocumentedCommandLine(String line, @TempDir Path directory) {
-        List<String> words = new ArrayList<>(List.of(line.split("\\s+", -1)));
-        if (Stream.of("status", "heal", "handover", "reload", "history", "alerts", "get")
-                .anyMatch(line::startsWith)) {
-            // An empty run directory keeps these commands away from a real agent on this machine.
-            words.addAll(List.of("--run-dir", directory.toString()));
-        }
-        if (Stream.of(
-                        "init",
-                        "join",
-                        "token",
-                        "sign",
-                        "forget",
-                        "address",
-                        "set",
-                        "maintenance",
-                        "pin",
-                        "doctor",
-                        "whatif")
-                .anyMatch(line::startsWith)) {
-            // These commands could change this machine or reach its Docker. With --help they are parsed but not run.
-            words.add("--help");
-        }
-        StringWriter messages = new StringWriter();
-        Cli cli = CliFixtures.nonInteractive(new PrintWriter(new StringWriter()), new PrintWriter(messages));
+    static Stream<String> commandsInProse() throws IOException {
+        return argumentsOf(pages().stream().flatMap(page -> COMMAND_IN_PROSE.matcher(page).results()));
+    }
 
-        assertThat(cli.run(words.toArray(String[]::new)))
-                .as("holdfast %s: %s", line, messages)
-                .isNotEqualTo(ExitCode.USAGE);
+    private static Stream<String> argumentsOf(Stream<MatchResult> commands) {
+        // Cut off comments, redirections and following commands. "help COMMAND" is valid if COMMAND is.
+        return commands.map(command -> command.group(1).replaceFirst("\\s+(?:[#<>|]|&&).*|;.*", "").strip())
+.map(line -> line.replaceFirst("^help (?=[a-z])", ""))
+.distinct();
+    }
+
+    @ParameterizedTest
+    @MethodSource("commandsInCodeBlocks")
+    void parsesEveryCommandInCodeBlocks(String line) {
+        assertThat(findErrors(line)).as("holdfast %s", line).isEmpty();
+    }
+
+    /** A sentence may name a command or an option without the arguments that it requires. */
+    @ParameterizedTest
+    @MethodSource("commandsInProse")
+    void parsesEveryCommandInProse(String line) {
+        assertThat(findErrors(line)).as("holdfast %s", line).allMatch(MissingParameterException.class::isInstance);
+    }
+
+    private static List<Exception> findErrors(String line) {
+        return CliFixtures.parse(SHELL_WORD.matcher(line).results()
+                .map(word -> word.group().replaceAll("[\"']", ""))
+                .toArray(String[]::new));
     }
 
     private static String read(Path file) {
