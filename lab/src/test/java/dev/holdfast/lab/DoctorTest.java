@@ -227,7 +227,7 @@ class DoctorTest {
 
         assertThat(bystander.process().linesFrom(logged))
                 .noneMatch(line -> line.text().matches("(?i).*(packet|invalid|vrid|received).*"));
-        assertThat(agentB.metrics()).doesNotContainPattern("(?m)^holdfast_vrrp_\\w*rejected.*unknown_vrid.*} [1-9]");
+        assertThat(agentB.metric("holdfast_vrrp_unmatched_packets_total", "reason", "unknown_vrid")).isZero();
     }
 
     @Test

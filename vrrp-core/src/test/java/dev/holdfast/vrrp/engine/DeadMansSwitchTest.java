@@ -101,7 +101,8 @@ class DeadMansSwitchTest {
             Engines.apply(engine, List.of(spec().v3(TENTH).build())).join();
             awaitMaster(engine);
             Engines.apply(engine, List.of()).join();
-            await().during(Duration.ofMillis(1_500)).until(() -> !net.hasAddress(11, VIP));
+            // Without failFast, the wait would start over once a restored address has expired again.
+            await().failFast("the address is back", () -> net.hasAddress(11, VIP)).during(Duration.ofMillis(1_500)).until(() -> true);
         }
     }
 
