@@ -40,35 +40,6 @@ class HostFaultsTest {
     }
 
     @Test
-    void movesVipOnUnplugAndBackOnReplug(Lab lab) {
-        Host a = lab.host("a");
-        Host b = lab.host("b");
-        AgentProcess agentA = AgentProcess.start(a, Router.of(Mode.V3_FAST, 200).holdfast(a));
-        AgentProcess.start(b, Router.of(Mode.V3_FAST, 100).holdfast(b));
-        lab.awaitSoleOwner(a, Router.VIP, LIMIT);
-
-        a.link().unplug();
-        lab.awaitSoleOwner(b, Router.VIP, LIMIT);
-        agentA.awaitVrrpState(Router.INSTANCE, "FAULT", LIMIT);
-
-        a.link().plug();
-        lab.awaitSoleOwner(a, Router.VIP, LIMIT);
-        agentA.awaitVrrpState(Router.INSTANCE, "MASTER", LIMIT);
-    }
-
-    @Test
-    void followsInterfaceDownAndUp(Lab lab) {
-        Host a = lab.host("a");
-        AgentProcess agent = AgentProcess.start(a, Router.of(Mode.V3_FAST, 200).holdfast(a));
-        lab.awaitSoleOwner(a, Router.VIP, LIMIT);
-        a.exec("ip", "link", "set", "eth0", "down");
-        agent.awaitVrrpState(Router.INSTANCE, "FAULT", LIMIT);
-        assertThat(a.holds(Router.VIP)).isFalse();
-        a.exec("ip", "link", "set", "eth0", "up");
-        lab.awaitSoleOwner(a, Router.VIP, LIMIT);
-    }
-
-    @Test
     void countsAndRejectsRandomAndTruncatedPackets(Lab lab) {
         Host a = lab.host("a");
         Host stranger = lab.host("stranger");

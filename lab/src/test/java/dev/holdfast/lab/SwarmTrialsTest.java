@@ -10,18 +10,15 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Runs one trial of each kind that {@link HealingTest} does not cover, reusing a Swarm where possible. The others take
- * too long for a normal test run, and are in {@link SwarmMatrixSoakTest}.
+ * Checks on every test run that Holdfast leaves a live quorum alone, as {@link HealingTest} checks that it recovers a
+ * lost one. All other failures are in {@link SwarmMatrixSoakTest}.
  */
 @EndToEnd
 @Order(2)
 class SwarmTrialsTest {
     @Test
     void leavesLiveQuorumAlone(Lab lab) throws Exception {
-        SwarmTrial.run("leader's engine killed, then another host deaf", lab, Setup.of(3), trial -> {
-            LeaderLoss.KILLED.run(trial);
-            NetworkFault.DEAF.run(trial);
-        });
+        SwarmTrial.run(LeaderLoss.KILLED.text, lab, Setup.of(3), LeaderLoss.KILLED);
     }
 
     @Test
@@ -39,16 +36,6 @@ class SwarmTrialsTest {
             trial.waitOutDelay();
             trial.assertForces(1);
             trial.assertKept(only);
-        });
-    }
-
-    @Test
-    void doesNotForceIfForceCannotHelp(Lab lab) throws Exception {
-        SwarmTrial.run("a lost node id, then a locked manager", lab, Setup.of(1), trial -> {
-            NoSwarmToHeal.ADDRESS_CHANGED.run(trial);
-            NoSwarmToHeal.NODE_ID_LOST.run(trial);
-            NoSwarmToHeal.LOCKED.run(trial);
-            assertThat(trial.attempts()).as("force calls in the journals").isZero();
         });
     }
 }

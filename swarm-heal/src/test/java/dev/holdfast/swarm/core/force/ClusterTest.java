@@ -10,10 +10,7 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.jupiter.api.extension.ParameterResolver;
 
-/**
- * Marks a test method that takes a healthy {@link FakeCluster} as its parameter. {@link ForceCoverageTest} also finds
- * the tests by this annotation.
- */
+/** Marks a test method that takes a healthy {@link FakeCluster} as its parameter. */
 @Target(ElementType.METHOD)
 @Retention(RetentionPolicy.RUNTIME)
 @Test

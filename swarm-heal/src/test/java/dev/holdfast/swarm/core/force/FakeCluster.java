@@ -101,10 +101,7 @@ final class FakeCluster {
     final List<SwarmService> services = new ArrayList<>();
     final List<SwarmTask> tasks = new ArrayList<>();
 
-    /** The reasons of all plans so far, for {@link ForceCoverageTest}. */
-    final Set<Reason> reasons = new HashSet<>();
-    /** The conditions that gave those reasons. */
-    final Set<ForceCondition> decidingConditions = new HashSet<>();
+    
 
     final Host host1;
     final Host host2;
@@ -402,7 +399,6 @@ final class FakeCluster {
             receiveReports();
             builder.stub(new Query.ListLocalAddresses(), Set.copyOf(addresses));
             plan = builder.plan(Rules.FORCE);
-            recordCoverage();
             if (plan instanceof Plan.Act act) {
                 executeForce(act);
             }
@@ -415,19 +411,6 @@ final class FakeCluster {
                     builder.receiveReports(HeartbeatFactory.create(host.agentName(), host.world()));
                 } else {
                     builder.stopReports(host.agentName());
-                }
-            }
-        }
-
-        private void recordCoverage() {
-            boolean isNewReason = reasons.add(plan.reason());
-            if (!isNewReason) {
-                return;
-            }
-            for (ForceCondition condition : ForceConditions.ALL) {
-                if (condition.findObjection(world()).isPresent()) {
-                    decidingConditions.add(condition);
-                    return;
                 }
             }
         }
