@@ -1,27 +1,22 @@
 package dev.holdfast.agent;
 
-import picocli.CommandLine.MissingParameterException;
-import java.util.regex.MatchResult;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.agent.cli.Cli;
 import dev.holdfast.agent.cli.CliFixtures;
-import dev.holdfast.agent.cli.ExitCode;
 import dev.holdfast.keepalived.ConfigLoader;
 import java.io.IOException;
-import java.io.PrintWriter;
-import java.io.StringWriter;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import picocli.CommandLine.MissingParameterException;
 
 /** Checks that the configurations and command lines shown in the README and in {@code docs} are valid. */
 class DocumentationTest {
@@ -138,14 +133,17 @@ class DocumentationTest {
     }
 
     static Stream<String> commandsInProse() throws IOException {
-        return argumentsOf(pages().stream().flatMap(page -> COMMAND_IN_PROSE.matcher(page).results()));
+        return argumentsOf(
+                pages().stream().flatMap(page -> COMMAND_IN_PROSE.matcher(page).results()));
     }
 
     private static Stream<String> argumentsOf(Stream<MatchResult> commands) {
         // Cut off comments, redirections and following commands. "help COMMAND" is valid if COMMAND is.
-        return commands.map(command -> command.group(1).replaceFirst("\\s+(?:[#<>|]|&&).*|;.*", "").strip())
-.map(line -> line.replaceFirst("^help (?=[a-z])", ""))
-.distinct();
+        return commands.map(command -> command.group(1)
+                        .replaceFirst("\\s+(?:[#<>|]|&&).*|;.*", "")
+                        .strip())
+                .map(line -> line.replaceFirst("^help (?=[a-z])", ""))
+                .distinct();
     }
 
     @ParameterizedTest
@@ -162,7 +160,9 @@ class DocumentationTest {
     }
 
     private static List<Exception> findErrors(String line) {
-        return CliFixtures.parse(SHELL_WORD.matcher(line).results()
+        return CliFixtures.parse(SHELL_WORD
+                .matcher(line)
+                .results()
                 .map(word -> word.group().replaceAll("[\"']", ""))
                 .toArray(String[]::new));
     }

@@ -3,18 +3,13 @@ package dev.holdfast.lab;
 import static dev.holdfast.lab.Polling.LIMIT;
 import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.hamcrest.Matchers.equalTo;
-import static org.hamcrest.Matchers.notNullValue;
 
 import dev.holdfast.lab.Router.Mode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.time.Duration;
 import java.time.Instant;
-import java.util.List;
-import java.util.Optional;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
@@ -24,7 +19,6 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 @EndToEnd
 @Execution(ExecutionMode.CONCURRENT)
 class AgentTest {
-    
 
     private static AgentProcess start(Host host, int priority) {
         return AgentProcess.start(host, Router.tolerant(Mode.V3_FAST, priority).holdfast(host));

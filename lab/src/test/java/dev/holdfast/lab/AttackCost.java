@@ -93,7 +93,6 @@ record AttackCost(
     /** Asserts that the agent kept responding, with bounded memory and logging. */
     void assertAcceptable() {
         assertThat(this).satisfies(cost -> {
-            
             assertThat(cost.megabytes()).isLessThan(MAX_MEGABYTES);
             assertThat(cost.unanswered()).isZero();
             assertThat(cost.logLines()).isLessThan(200);

@@ -175,7 +175,7 @@ class AttackTest {
             Files.writeString(Path.of(table), cost.row(name), StandardOpenOption.CREATE, StandardOpenOption.APPEND);
         }
         cost.assertAcceptable();
-assertThat(cost.longestGap()).as("%s", cost).isLessThan(LONGEST_GAP);
+        assertThat(cost.longestGap()).as("%s", cost).isLessThan(LONGEST_GAP);
     }
 
     private static AttackCost attack(Lab lab, Set<Attack> attacks, boolean alone) {

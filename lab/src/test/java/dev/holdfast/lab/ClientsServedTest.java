@@ -22,8 +22,6 @@ import org.junit.jupiter.api.Test;
 class ClientsServedTest {
     private static final Duration LIMIT = Duration.ofMinutes(3);
 
-    
-
     @Test
     void leavesOwnerThatDropsOverlayPackets(Lab lab) {
         SwarmCluster cluster = SwarmCluster.start(lab, 1, 2);
@@ -63,7 +61,7 @@ class ClientsServedTest {
         waitFor("the database through another proxy", LIMIT).until(served::getAsBoolean);
         System.out.println(
                 "Named and served again after " + dropped.until(Instant.now()).toSeconds() + " s");
-        
+
         System.out.println(agents.getFirst().tryCommand("status").out());
 
         owner.docker("network", "create", "--driver=overlay", "--opt=encrypted", "secure");

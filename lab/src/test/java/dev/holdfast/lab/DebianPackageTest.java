@@ -1,16 +1,15 @@
 package dev.holdfast.lab;
 
-import dev.holdfast.vrrp.election.TransitionReason;
 import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.hamcrest.Matchers.equalTo;
 
 import dev.holdfast.lab.Router.Mode;
+import dev.holdfast.vrrp.election.TransitionReason;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.BeforeAll;
@@ -33,7 +32,6 @@ class DebianPackageTest {
     private static final String CONFIG = "/etc/holdfast/holdfast.conf";
     private static final String QUARANTINE = "/usr/lib/holdfast/bin/holdfast-quarantine";
     private static final String FILL_TMP = "mount -t tmpfs -o nr_inodes=1 tmpfs /tmp";
-    
 
     @TempDir
     private static Path directory;
@@ -348,7 +346,8 @@ class DebianPackageTest {
         install(debian, first);
         String config = Router.of(Mode.V2_MULTICAST, 200).holdfast(a);
         debian.write(CONFIG, config);
-        AgentProcess other = AgentProcess.start(b, Router.of(Mode.V2_MULTICAST, 100).holdfast(b));
+        AgentProcess other =
+                AgentProcess.start(b, Router.of(Mode.V2_MULTICAST, 100).holdfast(b));
         systemctl(debian, "start");
         lab.awaitSoleOwner(a, Router.VIP, SOON);
         other.awaitVrrpState(Router.INSTANCE, "BACKUP", SOON);
@@ -357,9 +356,9 @@ class DebianPackageTest {
         waitFor("a to answer", SOON).until(() -> probe.currentResponder(), equalTo(Optional.of("a")));
         int logged = other.process().lines().size();
 
-install(debian, second);
+        install(debian, second);
 
-assertThat(debian.run("dpkg-query", "--show", "--showformat=${Version}", "holdfast")
+        assertThat(debian.run("dpkg-query", "--show", "--showformat=${Version}", "holdfast")
                         .out())
                 .isEqualTo("1.0.1");
         assertThat(debian.run("cat", CONFIG).out()).isEqualTo(config);
@@ -368,7 +367,9 @@ assertThat(debian.run("dpkg-query", "--show", "--showformat=${Version}", "holdfa
         assertThat(other.process().linesFrom(logged))
                 .map(LabProcess.Line::text)
                 .filteredOn(line -> line.contains("Entering MASTER"))
-                .singleElement().asString().contains(TransitionReason.MASTER_RESIGNED.text());
+                .singleElement()
+                .asString()
+                .contains(TransitionReason.MASTER_RESIGNED.text());
         assertThat(journal(debian)).contains("stopped (" + b.address() + " took over");
 
         debian.run("dpkg", "--purge", "holdfast").orThrow();
@@ -508,9 +509,8 @@ assertThat(debian.run("dpkg-query", "--show", "--showformat=${Version}", "holdfa
         systemctl(debian, "start");
         lab.awaitSoleOwner(a, Router.VIP, SOON);
         String process = debian.property(UNIT, "MainPID");
-        
-        
-debian.run("dpkg", "--unpack", copy(debian, second)).orThrow();
+
+        debian.run("dpkg", "--unpack", copy(debian, second)).orThrow();
 
         assertThat(debian.property(UNIT, "MainPID")).isEqualTo(process);
         assertThat(a.holds(Router.VIP)).isTrue();
@@ -519,6 +519,5 @@ debian.run("dpkg", "--unpack", copy(debian, second)).orThrow();
 
         assertThat(debian.property(UNIT, "MainPID")).isNotEqualTo(process);
         lab.awaitSoleOwner(a, Router.VIP, SOON);
-        
     }
 }

@@ -227,7 +227,8 @@ class DoctorTest {
 
         assertThat(bystander.process().linesFrom(logged))
                 .noneMatch(line -> line.text().matches("(?i).*(packet|invalid|vrid|received).*"));
-        assertThat(agentB.metric("holdfast_vrrp_unmatched_packets_total", "reason", "unknown_vrid")).isZero();
+        assertThat(agentB.metric("holdfast_vrrp_unmatched_packets_total", "reason", "unknown_vrid"))
+                .isZero();
     }
 
     @Test

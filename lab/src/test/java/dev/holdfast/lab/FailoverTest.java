@@ -9,17 +9,14 @@ import static org.hamcrest.Matchers.equalTo;
 import dev.holdfast.lab.Router.Mode;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.Arguments;
-import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Tests failover in several protocol modes, with keepalived on either side. The benchmarks measure its speed.
@@ -29,26 +26,21 @@ import org.junit.jupiter.params.provider.MethodSource;
 class FailoverTest {
     private static final int HIGH = 200;
     private static final int LOW = 100;
-    
 
     enum Program {
         HOLDFAST,
         KEEPALIVED
     }
 
-    static Stream<Arguments> pairs() {
-        List<Arguments> pairs = new ArrayList<>();
-        // RealPeersTest covers the other modes, without checking the timing.
-        for (Mode mode : List.of(Mode.V2_MULTICAST, Mode.V2_PASS, Mode.V2_UNICAST, Mode.V3_FAST)) {
-            pairs.add(Arguments.of(mode, Program.HOLDFAST, Program.HOLDFAST));
-            pairs.add(Arguments.of(mode, Program.HOLDFAST, Program.KEEPALIVED));
-            pairs.add(Arguments.of(mode, Program.KEEPALIVED, Program.HOLDFAST));
-        }
-        return pairs.stream();
-    }
-
     @ParameterizedTest(name = "{0}: {1} is cut off, {2} takes over and gives back")
-    @MethodSource("pairs")
+    // RealPeersTest and the engine's KeepalivedInteropTest cover the other combinations.
+    @CsvSource({
+        "V2_MULTICAST, HOLDFAST, HOLDFAST",
+        "V2_PASS, HOLDFAST, KEEPALIVED",
+        "V2_UNICAST, HOLDFAST, KEEPALIVED",
+        "V2_UNICAST, KEEPALIVED, HOLDFAST",
+        "V3_FAST, KEEPALIVED, HOLDFAST"
+    })
     void backupTakesOverAndGivesBack(Mode mode, Program first, Program second, Lab lab) {
         Host a = lab.host("a");
         Host b = lab.host("b");
@@ -82,7 +74,7 @@ class FailoverTest {
         assertThat(lab.ownersOf(Router.VIP)).as("a is cut off and cannot know").containsExactly(a, b);
 
         a.link().restore();
-lab.awaitSoleOwner(a, Router.VIP, LIMIT);
+        lab.awaitSoleOwner(a, Router.VIP, LIMIT);
         if (first == Program.HOLDFAST && second == Program.HOLDFAST) {
             // A MASTER that never heard its rival has no reason to announce the VIP again. Holdfast therefore sends a
             // last advertisement when it yields. keepalived only does so with higher_prio_send_advert, and otherwise
@@ -109,7 +101,11 @@ lab.awaitSoleOwner(a, Router.VIP, LIMIT);
         run(Program.HOLDFAST, b, Router.of(Mode.V3_FAST, LOW));
         lab.awaitSoleOwner(a, Router.VIP, LIMIT);
         // The client never asks again who has the VIP, so only a gratuitous ARP can redirect it.
-        client.exec("sysctl", "-w", "net.ipv4.neigh.eth0.base_reachable_time_ms=3600000", "net.ipv4.neigh.eth0.delay_first_probe_time=3600");
+        client.exec(
+                "sysctl",
+                "-w",
+                "net.ipv4.neigh.eth0.base_reachable_time_ms=3600000",
+                "net.ipv4.neigh.eth0.delay_first_probe_time=3600");
         Probe probe = new Probe(client, Router.VIP, List.of(a, b));
         lab.closeWithLab(probe);
 
@@ -121,7 +117,7 @@ lab.awaitSoleOwner(a, Router.VIP, LIMIT);
             Duration anyPhase = Duration.ofMillis(100 + random.nextInt(100));
             holdsFor("b owns the VIP", anyPhase, () -> b.holds(Router.VIP));
             a.link().restore();
-waitFor("answers from a in round " + round).until(probe::currentResponder, equalTo(Optional.of("a")));
+            waitFor("answers from a in round " + round).until(probe::currentResponder, equalTo(Optional.of("a")));
         }
     }
 

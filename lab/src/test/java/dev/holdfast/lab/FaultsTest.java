@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import dev.holdfast.lab.RouterPair.Program;
 import java.time.Instant;
 import java.util.Arrays;
+import java.util.EnumSet;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
@@ -22,12 +24,26 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Order(4)
 @Execution(ExecutionMode.CONCURRENT)
 class FaultsTest {
+    /** The engine's own tests cover these faults on every test run, so only the soak test repeats them with an agent. */
+    private static final Set<Fault> COVERED_BY_ENGINE = EnumSet.of(
+            Fault.SILENTLY_CUT_OFF,
+            Fault.INTERFACE_RECREATED,
+            Fault.VIPS_REMOVED_BY_HAND,
+            Fault.OWN_ADDRESS_REMOVED_BY_HAND,
+            Fault.VIPS_ADDED_TO_BACKUP_BY_HAND,
+            Fault.STOPPED_FOR_10_S,
+            Fault.ADVERTISEMENTS_LOST_ON_THE_WAY);
+
     static Stream<Arguments> faults() {
-        return Arrays.stream(Fault.values()).flatMap(fault -> pairings(fault).limit(1));
+        return Arrays.stream(Fault.values()).flatMap(fault -> pairings(fault).limit(regularPairings(fault)));
     }
 
     static Stream<Arguments> otherPairings() {
-        return Arrays.stream(Fault.values()).flatMap(fault -> pairings(fault).skip(1));
+        return Arrays.stream(Fault.values()).flatMap(fault -> pairings(fault).skip(regularPairings(fault)));
+    }
+
+    private static int regularPairings(Fault fault) {
+        return COVERED_BY_ENGINE.contains(fault) ? 0 : 1;
     }
 
     private static Stream<Arguments> pairings(Fault fault) {
@@ -40,7 +56,7 @@ class FaultsTest {
     @ParameterizedTest(name = "{0}: {1}, then {2}")
     @MethodSource("otherPairings")
     @Tag("soak")
-    void electsCorrectSoleOwnerWithOtherImplementations(Fault fault, Program first, Program second, Lab lab) {
+    void electsCorrectSoleOwnerInOtherPairings(Fault fault, Program first, Program second, Lab lab) {
         electsCorrectSoleOwner(fault, first, second, lab);
     }
 

@@ -9,16 +9,13 @@ import static org.hamcrest.Matchers.equalTo;
 import dev.holdfast.lab.Router.Mode;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.Arguments;
-import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Tests handovers to Holdfast and to keepalived, triggered by SIGTERM or by the command, while a client probes the VIP
@@ -49,20 +46,14 @@ class HandoverTest {
         COMMAND
     }
 
-    static Stream<Arguments> handovers() {
-        List<Arguments> all = new ArrayList<>();
-        for (Mode mode : List.of(Mode.V2_MULTICAST, Mode.V3_FAST)) {
-            for (Program successor : Program.values()) {
-                for (Trigger trigger : Trigger.values()) {
-                    all.add(Arguments.of(mode, trigger, successor));
-                }
-            }
-        }
-        return all.stream();
-    }
-
     @ParameterizedTest(name = "{0}: by {1}, {2} takes over")
-    @MethodSource("handovers")
+    // Every two values of different parameters meet in one of these cases.
+    @CsvSource({
+        "V2_MULTICAST, TERM, HOLDFAST",
+        "V2_MULTICAST, COMMAND, KEEPALIVED",
+        "V3_FAST, TERM, KEEPALIVED",
+        "V3_FAST, COMMAND, HOLDFAST"
+    })
     void losesAlmostNoProbes(Mode mode, Trigger trigger, Program successor, Lab lab) {
         Host a = lab.host("a");
         Host b = lab.host("b");

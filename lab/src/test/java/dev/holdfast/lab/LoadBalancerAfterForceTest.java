@@ -19,6 +19,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
  * from the tasks on other nodes, until its Docker restarts.
  */
 @EndToEnd
+@Tag("soak")
 @Order(2)
 @Tag("swarm-matrix")
 @Execution(ExecutionMode.CONCURRENT)
@@ -58,7 +59,6 @@ class LoadBalancerAfterForceTest {
     }
 
     @Test
-    @Tag("soak")
     void reportsFaultUntilRestartCommandIsConfigured(Lab lab) throws Exception {
         SwarmTrial.run(
                 "a forced recovery with an ingress port and no restart command",
@@ -81,7 +81,6 @@ class LoadBalancerAfterForceTest {
     }
 
     @Test
-    @Tag("soak")
     void managersThatReturnDuringRestartRejoin(Lab lab) throws Exception {
         SwarmTrial.run(
                 "managers return while Docker restarts after a recovery",
@@ -109,7 +108,6 @@ class LoadBalancerAfterForceTest {
     }
 
     @Test
-    @Tag("soak")
     void agentKilledDuringRestartRepeatsNeitherForceNorRestart(Lab lab) throws Exception {
         SwarmTrial.run(
                 "agent killed while Docker restarts after a recovery",
@@ -137,7 +135,6 @@ class LoadBalancerAfterForceTest {
     }
 
     @Test
-    @Tag("soak")
     void reportsFailedRestartAndKeepsSwarmHealed(Lab lab) throws Exception {
         SwarmTrial.run(
                 "the restart after a forced recovery fails", lab, Setup.of(2).withWorkers(1), trial -> {
@@ -162,7 +159,6 @@ class LoadBalancerAfterForceTest {
      * no new one can start.
      */
     @Test
-    @Tag("soak")
     void restoresGossipIfDockerLeavesItTooSlowly(Lab lab) throws Exception {
         SwarmTrial.run(
                 "Docker leaves the gossip too slowly in a forced recovery",

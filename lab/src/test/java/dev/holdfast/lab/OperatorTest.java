@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
  * Docker.
  */
 @EndToEnd
+@Tag("soak")
 @Order(1)
 class OperatorTest {
     private final AgentCluster joined = new AgentCluster();
@@ -33,7 +34,6 @@ class OperatorTest {
     }
 
     @Test
-    @Tag("soak")
     void healsOnRequestUnderObservePolicy(Lab lab) {
         lab.gateway();
         Host a = lab.host("a");
@@ -117,7 +117,6 @@ class OperatorTest {
     }
 
     @Test
-    @Tag("soak")
     void returningHostAlsoDetectsManualForce(Lab lab) {
         lab.gateway();
         Host a = lab.host("a");

@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Tests interoperability with keepalived and FRR: the right router is the VIP's only owner, and each accepts the
- * others' advertisements. {@link FailoverTest} checks the timing.
+ * others' advertisements. {@link FailoverTest} checks what clients see.
  */
 @EndToEnd
 @Order(4)
@@ -34,9 +34,7 @@ class RealPeersTest {
     static Stream<Arguments> pairs() {
         List<Arguments> pairs = new ArrayList<>();
         addBothWays(pairs, Mode.V3_FAST, Program.FRR);
-        addBothWays(pairs, Mode.V3_IPV6, Program.KEEPALIVED);
         addBothWays(pairs, Mode.V3_UNICAST, Program.KEEPALIVED);
-        addBothWays(pairs, Mode.V3_FAST, Program.KEEPALIVED_VMAC);
         return pairs.stream();
     }
 
@@ -46,6 +44,8 @@ class RealPeersTest {
         addBothWays(pairs, Mode.V3_IPV6, Program.FRR);
         addBothWays(pairs, Mode.V2_MULTICAST, Program.KEEPALIVED);
         addBothWays(pairs, Mode.V3_FAST, Program.KEEPALIVED);
+        addBothWays(pairs, Mode.V3_IPV6, Program.KEEPALIVED);
+        addBothWays(pairs, Mode.V3_FAST, Program.KEEPALIVED_VMAC);
         addBothWays(pairs, Mode.V3_IPV6_UNICAST, Program.KEEPALIVED);
         addBothWays(pairs, Mode.V3_IPV6, Program.KEEPALIVED_VMAC);
         return pairs.stream();

@@ -1,7 +1,5 @@
 package dev.holdfast.lab;
 
-import java.util.stream.Collectors;
-import dev.holdfast.vrrp.election.TransitionReason;
 import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.hamcrest.Matchers.equalTo;
@@ -9,6 +7,7 @@ import static org.hamcrest.Matchers.equalTo;
 import com.sun.net.httpserver.HttpServer;
 import com.sun.net.httpserver.SimpleFileServer;
 import dev.holdfast.lab.Router.Mode;
+import dev.holdfast.vrrp.election.TransitionReason;
 import java.net.InetSocketAddress;
 import java.net.URL;
 import java.nio.file.Path;
@@ -17,6 +16,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -178,7 +178,8 @@ class ReleaseTest {
         }
 
         assertOnlyHandoversSince(upgrade, hosts);
-waitFor("an answer after the upgrade", SOON).until(() -> probe.currentResponder().isPresent());
+        waitFor("an answer after the upgrade", SOON)
+                .until(() -> probe.currentResponder().isPresent());
     }
 
     /**
@@ -339,7 +340,8 @@ waitFor("an answer after the upgrade", SOON).until(() -> probe.currentResponder(
         assertThat(play(hosts, upgrade).orThrow().out()).containsPattern("(?s)(changed=1 .*){2}");
         hosts.forEach(host -> assertThat(on(host, "dpkg-query --show holdfast")).endsWith(NEW + "\n"));
         assertOnlyHandoversSince(began, hosts);
-waitFor("an answer after the upgrade", SOON).until(() -> probe.currentResponder().isPresent());
+        waitFor("an answer after the upgrade", SOON)
+                .until(() -> probe.currentResponder().isPresent());
 
         // When the first host is reinstalled, it must never create a second cluster.
         on(first, "apt-get purge -y holdfast && rm -rf /etc/holdfast /var/lib/holdfast");

@@ -17,9 +17,10 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Tests each repair on real Docker daemons: a service becomes unreachable, the agent repairs it, and the service
- * responds again. Only the quickest test is part of every test run.
+ * responds again.
  */
 @EndToEnd
+@Tag("soak")
 @Tag("swarm-matrix")
 @Order(3)
 class RepairsTest {
@@ -30,7 +31,6 @@ class RepairsTest {
      * elsewhere.
      */
     @Test
-    @Tag("soak")
     void drainsAndRestartsWorkerThatNeverKnewSurvivor(Lab lab) throws Exception {
         SwarmTrial.run(
                 "a worker never knew the survivor",
@@ -73,7 +73,6 @@ class RepairsTest {
      * split.
      */
     @Test
-    @Tag("soak")
     void joinsSplitOverlayNetworkByRestart(Lab lab) throws Exception {
         SwarmTrial.run(
                 "the overlay network splits after a power cycle",
@@ -131,7 +130,6 @@ class RepairsTest {
 
     /** The worker is reachable, but only a leader can restart its task. */
     @Test
-    @Tag("soak")
     void taskCrashOnOtherHostEndsPatience(Lab lab) throws Exception {
         SwarmTrial.run(
                 "a task crashes without a leader",
@@ -170,7 +168,6 @@ class RepairsTest {
     }
 
     @Test
-    @Tag("soak")
     void startsServiceThatSwarmLeftStoppedAfterForce(Lab lab) throws Exception {
         SwarmTrial.run(
                 "a forced recovery stops a task that has no restart left",
@@ -194,7 +191,6 @@ class RepairsTest {
     }
 
     @Test
-    @Tag("soak")
     void proxyArpDoesNotKeepDeadManagersAlive(Lab lab) throws Exception {
         SwarmTrial.run(
                 "the gateway answers ARP for dead hosts", lab, Setup.of(2).withClient(), trial -> {
@@ -206,7 +202,6 @@ class RepairsTest {
     }
 
     @Test
-    @Tag("soak")
     void reattachesStandaloneContainerAfterHeal(Lab lab) throws Exception {
         SwarmTrial.run(
                 "a forced recovery detaches a standalone container from its overlay network",
@@ -259,7 +254,6 @@ class RepairsTest {
 
     /** Docker tries once to start a container, and cannot attach it to an overlay network without a leader. */
     @Test
-    @Tag("soak")
     void startsOverlayContainersAfterPowerCutUnlessStoppedByUser(Lab lab) throws Exception {
         SwarmTrial.run("overlay containers after a power cut", lab, Setup.of(2).withWorkers(1), trial -> {
             List<Dockerd> early =

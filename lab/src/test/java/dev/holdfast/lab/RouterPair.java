@@ -1,11 +1,11 @@
 package dev.holdfast.lab;
 
-import static org.hamcrest.Matchers.greaterThanOrEqualTo;
 import static dev.holdfast.lab.Polling.LIMIT;
 import static dev.holdfast.lab.Polling.holdsFor;
 import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.hamcrest.Matchers.equalTo;
+import static org.hamcrest.Matchers.greaterThanOrEqualTo;
 
 import dev.holdfast.lab.AgentProcess.LaunchOptions;
 import java.time.Duration;
@@ -29,7 +29,7 @@ final class RouterPair {
     static final String VIP_6 = "fd00:77::100";
     static final List<String> VIPS = List.of(VIP_4, VIP_6);
     static final List<String> INSTANCES = List.of("VI_4", "VI_6");
-    
+
     static final Duration INTERVAL = Duration.ofMillis(100);
     /** The VIPs' lifetime at this interval, which is the shortest automatic one. */
     static final Duration LIFETIME = Duration.ofSeconds(2);
@@ -38,7 +38,6 @@ final class RouterPair {
     private static final int LOW = 100;
     /** The delay until a test records an event, on a busy machine. */
     private static final Duration NOISE = Duration.ofMillis(300);
-    
 
     /** The VRRP implementation. */
     enum Program {
@@ -252,7 +251,8 @@ final class RouterPair {
         INSTANCES.forEach(instance -> before.put(instance, count(second, received, instance)));
         before.forEach((instance, heard) -> waitFor("advertisements for " + instance + " to reach " + second)
                 .until(() -> count(second, received, instance), greaterThanOrEqualTo(heard + 10)));
-        watches.forEach((vip, watch) -> assertThat(second.host().holds(vip) && watch.takenBy(second.host(), restored).isEmpty())
+        watches.forEach((vip, watch) -> assertThat(second.host().holds(vip)
+                        && watch.takenBy(second.host(), restored).isEmpty())
                 .as("%s has owned %s ever since the repair: %s", second, vip, watch.ownerships())
                 .isFalse());
     }

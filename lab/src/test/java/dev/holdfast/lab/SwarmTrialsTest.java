@@ -1,7 +1,6 @@
 package dev.holdfast.lab;
 
 import static dev.holdfast.lab.Polling.waitFor;
-import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.lab.SwarmTrial.Setup;
 import java.util.List;

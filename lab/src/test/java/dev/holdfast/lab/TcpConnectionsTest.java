@@ -1,6 +1,5 @@
 package dev.holdfast.lab;
 
-import java.time.Instant;
 import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -15,6 +14,7 @@ import java.net.StandardProtocolFamily;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
 import java.time.Duration;
+import java.time.Instant;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -43,7 +43,7 @@ class TcpConnectionsTest {
                     .as("nothing was received yet")
                     .isEmpty();
             Instant written = Instant.now();
-accepted.getOutputStream().write(1);
+            accepted.getOutputStream().write(1);
             waitFor("the silence to grow")
                     .until(() -> a.call(() -> TcpConnections.silencesTo(2377))
                                     .getOrDefault(raft.getAddress(), Duration.ZERO)

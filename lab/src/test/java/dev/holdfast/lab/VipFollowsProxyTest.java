@@ -20,7 +20,6 @@ import org.junit.jupiter.api.Test;
 @Tag("soak")
 class VipFollowsProxyTest {
     private static final Duration SOON = Duration.ofMinutes(2);
-    
 
     /** Longer than an unresponsive port takes to cause a failover and a warning. */
     private static final Duration WATCH = Duration.ofSeconds(12);
@@ -205,7 +204,8 @@ class VipFollowsProxyTest {
         Swarm.update(manager, "proxy", SOON);
 
         // Every host serves again after its own restart, so the VIP only moves if the agent reacts before that.
-        assertThat(watch.ownerships().stream().map(VipWatch.Ownership::host).distinct()).hasSizeGreaterThan(1);
+        assertThat(watch.ownerships().stream().map(VipWatch.Ownership::host).distinct())
+                .hasSizeGreaterThan(1);
         awaitPort(VIP, 80);
         assertNoVipWarning();
     }

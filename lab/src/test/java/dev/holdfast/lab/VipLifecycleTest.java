@@ -54,7 +54,8 @@ class VipLifecycleTest {
         agent.process().kill();
         agent.process().awaitExit(LIMIT);
 
-        waitFor("the VIPs to expire").untilAsserted(() -> assertThat(a.addresses()).doesNotContainAnyElementsOf(RouterPair.VIPS));
+        waitFor("the VIPs to expire")
+                .untilAsserted(() -> assertThat(a.addresses()).doesNotContainAnyElementsOf(RouterPair.VIPS));
     }
 
     @Test

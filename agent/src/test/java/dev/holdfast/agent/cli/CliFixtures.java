@@ -1,12 +1,12 @@
 package dev.holdfast.agent.cli;
 
-import picocli.CommandLine.ParseResult;
-import picocli.CommandLine;
+import dev.holdfast.agent.runtime.text.Printable;
+import java.io.PrintWriter;
 import java.io.Writer;
 import java.util.ArrayList;
 import java.util.List;
-import dev.holdfast.agent.runtime.text.Printable;
-import java.io.PrintWriter;
+import picocli.CommandLine;
+import picocli.CommandLine.ParseResult;
 
 /** Creates command lines for tests. They never prompt or use colors, even if the tests run at a terminal. */
 public final class CliFixtures {

@@ -22,7 +22,9 @@ class BenchmarksTest {
         assertThat(readings.keySet())
                 .containsExactlyInAnyOrder("advertisement-p50", "advertisement-max", "arp-p50", "arp-max");
         assertThat(readings.values())
-                .allSatisfy(reading -> assertThat(reading.value().orElseThrow()).isNotNegative().isFinite());
+                .allSatisfy(reading -> assertThat(reading.value().orElseThrow())
+                        .isNotNegative()
+                        .isFinite());
     }
 
     @ParameterizedTest

@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests hosts that return after Swarm has marked them Down, using the shop application of the chaos soak test. */
 @EndToEnd
+@Tag("soak")
 @Order(1)
 class ReturnTest {
 
@@ -49,7 +50,6 @@ class ReturnTest {
     }
 
     @Test
-    @Tag("soak")
     void startsNoTaskBesideOneThatSwarmHasEvicted(Lab lab) {
         ChaosCluster cluster = new ChaosCluster(lab, new NamespaceTestbed(lab, FailoverTool.HOLDFAST));
         Checker checker = new Checker(cluster);

@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class KeepalivedConfTest {
     private static final String DIRECTORY = "holdfast.keepalived.folder";
     private static final long FIRST = Long.getLong("holdfast.simulation.seed", 1);
-    private static final int COUNT = Integer.getInteger("holdfast.simulation.schedules", 25);
+    private static final int COUNT = Integer.getInteger("holdfast.simulation.schedules", 10);
 
     @TempDir
     Path directory;

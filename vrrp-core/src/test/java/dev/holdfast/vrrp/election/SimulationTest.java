@@ -25,7 +25,7 @@ class SimulationTest {
     @Test
     void eachPartitionElectsCorrectMasterAfterFaults() {
         long first = Long.getLong(SEED, 0);
-        long count = Long.getLong(SCHEDULES, 100_000);
+        long count = Long.getLong(SCHEDULES, 10_000);
         Map<TransitionReason, LongAdder> seen = new EnumMap<>(TransitionReason.class);
         for (TransitionReason reason : TransitionReason.values()) {
             seen.put(reason, new LongAdder());

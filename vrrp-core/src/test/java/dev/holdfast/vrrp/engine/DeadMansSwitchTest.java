@@ -102,7 +102,9 @@ class DeadMansSwitchTest {
             awaitMaster(engine);
             Engines.apply(engine, List.of()).join();
             // Without failFast, the wait would start over once a restored address has expired again.
-            await().failFast("the address is back", () -> net.hasAddress(11, VIP)).during(Duration.ofMillis(1_500)).until(() -> true);
+            await().failFast("the address is back", () -> net.hasAddress(11, VIP))
+                    .during(Duration.ofMillis(1_500))
+                    .until(() -> true);
         }
     }
 

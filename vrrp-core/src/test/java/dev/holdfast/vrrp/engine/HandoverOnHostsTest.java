@@ -84,7 +84,7 @@ class HandoverOnHostsTest {
 
         assertThat(result.outcome()).isEqualTo(Outcome.HANDED_OVER);
         assertThat(result.successor()).hasToString("Optional[10.77.0.12]");
-        
+
         assertThat(net.hasAddress(11, VIP)).isFalse();
         assertThat(net.hasAddress(12, VIP)).isTrue();
         assertThat(first.transitions.getLast())
@@ -220,8 +220,8 @@ class HandoverOnHostsTest {
                         List.of(spec().priority(255).v3(Duration.ofSeconds(30)).build()))
                 .join();
         awaitState(one, VrrpState.MASTER);
-        
-assertThat(one.leave(TENTH)).succeedsWithin(SOON);
+
+        assertThat(one.leave(TENTH)).succeedsWithin(SOON);
 
         assertThat(net.hasAddress(11, VIP)).isFalse();
     }

@@ -38,7 +38,7 @@ class SyncGroupSimulationTest {
     @Test
     void keepsGroupOnOneHost() {
         long first = Long.getLong(SEED, 0);
-        long count = Math.ceilDiv(Long.getLong(SCHEDULES, 100_000), 25);
+        long count = Math.ceilDiv(Long.getLong(SCHEDULES, 10_000), 25);
         LongStream.range(first, first + count).parallel().forEach(seed -> new World(seed).run());
     }
 

@@ -1,6 +1,5 @@
 package dev.holdfast.agent.failover.notify;
 
-import org.junit.jupiter.api.Timeout;
 import static dev.holdfast.agent.Fixtures.readOrEmpty;
 import static dev.holdfast.agent.Fixtures.shellCommand;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -23,6 +22,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -290,7 +290,7 @@ class NotifyHooksTest {
 
     @Test
     @Timeout(120)
-void killsRunningHooksOnClose() throws InterruptedException {
+    void killsRunningHooksOnClose() throws InterruptedException {
         notifier.replaceHooks(Map.of(
                 "VI_1",
                 forEveryState(ConfigFixtures.hook(shellCommand("echo begun >>$1; sleep 600", log.toString())))));

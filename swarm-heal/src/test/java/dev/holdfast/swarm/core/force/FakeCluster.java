@@ -101,8 +101,6 @@ final class FakeCluster {
     final List<SwarmService> services = new ArrayList<>();
     final List<SwarmTask> tasks = new ArrayList<>();
 
-    
-
     final Host host1;
     final Host host2;
 
