@@ -1,6 +1,7 @@
 package dev.holdfast.lab;
 
-import static dev.holdfast.lab.Await.LIMIT;
+import static dev.holdfast.lab.Polling.LIMIT;
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
@@ -42,12 +43,10 @@ class AttackTest {
     private static final Duration LENGTH = Duration.ofSeconds(Long.getLong("holdfast.attack.seconds", 10));
 
     /**
-     * The longest allowed gap between advertisements, which are due every 100 ms. If other tests run concurrently, the
-     * gap only has to be short enough to avoid a failover.
+     * The longest allowed gap between advertisements, which are due every 100 ms. It only applies to the measurements of
+     * {@code ./dev soak attack}. The regular test checks that no failover happens.
      */
-    private static final Duration GAP_ALONE = Duration.ofMillis(150);
-
-    private static final Duration GAP_BESIDE_OTHERS = Duration.ofMillis(Mode.V3_FAST.masterDownMillis(100));
+    private static final Duration LONGEST_GAP = Duration.ofMillis(150);
 
     /**
      * The two agents and three attackers: one on a third host, one on the other agent's host, and one on the target's
@@ -137,7 +136,7 @@ class AttackTest {
 
     @Test
     void keepsAdvertisementsAndRolesUnderAllAttacks(Lab lab) {
-        attack(lab, EnumSet.allOf(Attack.class), false).assertAcceptable(GAP_BESIDE_OTHERS);
+        attack(lab, EnumSet.allOf(Attack.class), false).assertAcceptable();
     }
 
     @Test
@@ -175,7 +174,8 @@ class AttackTest {
         if (!table.isEmpty()) {
             Files.writeString(Path.of(table), cost.row(name), StandardOpenOption.CREATE, StandardOpenOption.APPEND);
         }
-        cost.assertAcceptable(GAP_ALONE);
+        cost.assertAcceptable();
+        assertThat(cost.longestGap()).as("%s", cost).isLessThan(LONGEST_GAP);
     }
 
     private static AttackCost attack(Lab lab, Set<Attack> attacks, boolean alone) {
@@ -206,10 +206,8 @@ class AttackTest {
             System.out.println(attacks + ": " + cost);
         }
         if (attacks.contains(Attack.ADVERTISEMENTS)) {
-            Await.until(
-                    "forged signatures to be counted",
-                    LIMIT,
-                    () -> agent.metric("holdfast_vrrp_rejected_total", "reason", "hmac_bad") > 0);
+            waitFor("forged signatures to be counted")
+                    .until(() -> agent.metric("holdfast_vrrp_rejected_total", "reason", "hmac_bad") > 0);
         }
         // The agent must still react to a reload.
         Command.run("rm", "-rf", a.directory().resolve("holdfast.conf").toString())
@@ -221,10 +219,8 @@ class AttackTest {
 
     private static void awaitConnected(AgentProcess... agents) {
         for (AgentProcess agent : agents) {
-            Await.until(
-                    "the other agent to be connected to " + agent.host(),
-                    LIMIT,
-                    () -> agent.metric("holdfast_peers_connected") >= 1);
+            waitFor("the other agent to be connected to " + agent.host())
+                    .until(() -> agent.metric("holdfast_peers_connected") >= 1);
         }
     }
 

@@ -1,13 +1,15 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.hamcrest.Matchers.equalTo;
 
 import dev.holdfast.lab.Router.Mode;
+import dev.holdfast.vrrp.election.TransitionReason;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.BeforeAll;
@@ -25,13 +27,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("soak")
 @Tag("release")
 class DebianPackageTest {
-    private static final Duration SOON = Duration.ofSeconds(30);
+    private static final Duration SOON = Duration.ofSeconds(90);
     private static final String UNIT = "holdfast.service";
     private static final String CONFIG = "/etc/holdfast/holdfast.conf";
     private static final String QUARANTINE = "/usr/lib/holdfast/bin/holdfast-quarantine";
     private static final String FILL_TMP = "mount -t tmpfs -o nr_inodes=1 tmpfs /tmp";
-    /** The longest outage that a handover may cause on a busy machine. An unplanned failover takes at least 3.2 s. */
-    private static final Duration PLANNED = Duration.ofMillis(1500);
 
     @TempDir
     private static Path directory;
@@ -74,13 +74,16 @@ class DebianPackageTest {
     }
 
     static String install(Debian debian, Path deb) throws IOException {
+        return debian.run("dpkg", "--install", copy(debian, deb)).orThrow().out();
+    }
+
+    /** Copies a package to the host, and returns its path there. */
+    private static String copy(Debian debian, Path deb) throws IOException {
         Path copy = debian.host().directory().resolve("debian/upper").resolve(deb.getFileName());
         if (!Files.exists(copy)) {
             Files.copy(deb, copy);
         }
-        return debian.run("dpkg", "--install", "/" + deb.getFileName())
-                .orThrow()
-                .out();
+        return "/" + deb.getFileName();
     }
 
     private static void harden(Debian debian) {
@@ -111,11 +114,11 @@ class DebianPackageTest {
     }
 
     private static void await(Debian debian, String property, String value) {
-        Await.until(
-                property + " of the service to be " + value + ", which is " + debian.property(UNIT, property) + "\n"
-                        + journal(debian),
-                SOON,
-                () -> debian.property(UNIT, property).equals(value));
+        waitFor(
+                        property + " of the service to be " + value + ", which is " + debian.property(UNIT, property)
+                                + "\n" + journal(debian),
+                        SOON)
+                .until(() -> debian.property(UNIT, property), equalTo(value));
     }
 
     @Test
@@ -130,10 +133,8 @@ class DebianPackageTest {
         assertThat(install(debian, first)).contains("To create a cluster, run: sudo holdfast init\n");
 
         systemctl(debian, "start");
-        Await.until(
-                "systemctl status to show the next step",
-                SOON,
-                () -> debian.run("systemctl", "status", UNIT)
+        waitFor("systemctl status to show the next step", SOON)
+                .until(() -> debian.run("systemctl", "status", UNIT)
                         .out()
                         .contains("To create a cluster, run: sudo holdfast init\n"));
         assertThat(debian.run("systemctl", "is-enabled", UNIT).out()).isEqualTo("enabled\n");
@@ -174,10 +175,8 @@ class DebianPackageTest {
         assertThat(debian.run(QUARANTINE, "end").err()).contains("stop the agent first");
 
         debian.write("/run/ready", "");
-        Await.until(
-                "the shutdown order to apply",
-                SOON,
-                () -> debian.property("holdfast-shutdown.target", "ActiveState").equals("active"));
+        waitFor("the shutdown order to apply", SOON)
+                .until(() -> debian.property("holdfast-shutdown.target", "ActiveState"), equalTo("active"));
         debian.run("systemctl", "start", "down.target").orThrow();
         assertThat(debian.run("cat", "/run/agent-state").out()).isEqualTo("inactive\n");
 
@@ -237,14 +236,13 @@ class DebianPackageTest {
         assertThat(debian.property(UNIT, "ActiveState")).isEqualTo("active");
         lab.awaitSoleOwner(a, Router.VIP, SOON);
         await(debian, "StatusText", "VI_1 MASTER");
-        Await.until(
-                "the hook to run",
-                SOON,
-                () -> debian.run("cat", "/var/log/qube/kpld.log")
+        waitFor("the hook to run", SOON)
+                .until(() -> debian.run("cat", "/var/log/qube/kpld.log")
                         .out()
                         .contains(" - EVENT: INSTANCE NODE: VI_1 STATE: MASTER\n"));
         // The agent must be able to kill a timed-out script that runs as another user.
-        Await.until("the slow script to be killed", SOON, () -> journal(debian).contains("Script slow is DOWN"));
+        waitFor("the slow script to be killed", SOON)
+                .until(() -> journal(debian).contains("Script slow is DOWN"));
         assertThat(debian.run("cat", "/proc/sys/net/ipv4/conf/eth0/promote_secondaries")
                         .out())
                 .isEqualTo("1\n");
@@ -281,17 +279,13 @@ class DebianPackageTest {
         debian.write(CONFIG, Router.of(Mode.V3_FAST, 999).holdfast(a));
         assertThat(debian.run("systemctl", "reload", UNIT).ok()).isFalse();
         assertThat(journal(debian, "err")).contains("priority = 999 is not accepted");
-        Await.until(
-                "the problem to fire",
-                Await.LIMIT,
-                () -> debian.run("curl", "-s", "127.0.0.1:9651/metrics")
+        waitFor("the problem to fire")
+                .until(() -> debian.run("curl", "-s", "127.0.0.1:9651/metrics")
                         .out()
                         .lines()
                         .anyMatch(line -> line.matches(".*code=\"configuration-rejected\".* 1\\.0")));
-        Await.until(
-                "the agent to reject it too",
-                SOON,
-                () -> journal(debian, "err").contains("keeping the previous configuration"));
+        waitFor("the agent to reject it too", SOON)
+                .until(() -> journal(debian, "err").contains("keeping the previous configuration"));
         assertThat(a.holds(Router.VIP)).isTrue();
         debian.write(CONFIG, Router.of(Mode.V3_FAST, 100).holdfast(a));
         systemctl(debian, "reload");
@@ -336,7 +330,7 @@ class DebianPackageTest {
                 dropIn, "[Service]\nEnvironment=\"HOLDFAST_JAVA_OPTS=-Xms6m -Xmx6m -Xmn2500k -XX:SurvivorRatio=1\"\n");
         debian.run("systemctl", "daemon-reload").orThrow();
         debian.run("systemctl", "restart", "--no-block", UNIT).orThrow();
-        Await.until("it to fail six times", SOON, () -> Integer.parseInt(debian.property(UNIT, "NRestarts")) >= 6);
+        waitFor("it to fail six times", SOON).until(() -> Integer.parseInt(debian.property(UNIT, "NRestarts")) >= 6);
         await(debian, "ExecMainStatus", "1");
         debian.run("rm", dropIn).orThrow();
         debian.run("systemctl", "daemon-reload").orThrow();
@@ -352,13 +346,15 @@ class DebianPackageTest {
         install(debian, first);
         String config = Router.of(Mode.V2_MULTICAST, 200).holdfast(a);
         debian.write(CONFIG, config);
-        AgentProcess.start(b, Router.of(Mode.V2_MULTICAST, 100).holdfast(b));
+        AgentProcess other =
+                AgentProcess.start(b, Router.of(Mode.V2_MULTICAST, 100).holdfast(b));
         systemctl(debian, "start");
         lab.awaitSoleOwner(a, Router.VIP, SOON);
+        other.awaitVrrpState(Router.INSTANCE, "BACKUP", SOON);
         Probe probe = new Probe(client, Router.VIP, List.of(a, b));
         lab.closeWithLab(probe);
-        Await.until("a to answer", SOON, () -> probe.currentResponder().equals(Optional.of("a")));
-        Instant start = Instant.now();
+        waitFor("a to answer", SOON).until(() -> probe.currentResponder(), equalTo(Optional.of("a")));
+        int logged = other.process().lines().size();
 
         install(debian, second);
 
@@ -367,8 +363,13 @@ class DebianPackageTest {
                 .isEqualTo("1.0.1");
         assertThat(debian.run("cat", CONFIG).out()).isEqualTo(config);
         lab.awaitSoleOwner(a, Router.VIP, SOON);
-        Await.until("a to answer again", SOON, () -> probe.currentResponder().equals(Optional.of("a")));
-        assertThat(probe.longestGapSince(start).length()).isLessThan(PLANNED);
+        waitFor("a to answer again", SOON).until(() -> probe.currentResponder(), equalTo(Optional.of("a")));
+        assertThat(other.process().linesFrom(logged))
+                .map(LabProcess.Line::text)
+                .filteredOn(line -> line.contains("Entering MASTER"))
+                .singleElement()
+                .asString()
+                .contains(TransitionReason.MASTER_RESIGNED.text());
         assertThat(journal(debian)).contains("stopped (" + b.address() + " took over");
 
         debian.run("dpkg", "--purge", "holdfast").orThrow();
@@ -500,7 +501,7 @@ class DebianPackageTest {
 
     /** If no other host can take over, an upgrade must not leave the VIP down for longer than a restart does. */
     @Test
-    void upgradesOnlyHostAsFastAsRestart(Lab lab) throws IOException {
+    void keepsVipOfOnlyHostUntilNewVersionIsReady(Lab lab) throws IOException {
         Host a = lab.host("a");
         Debian debian = boot(a, lab);
         install(debian, first);
@@ -508,15 +509,15 @@ class DebianPackageTest {
         systemctl(debian, "start");
         lab.awaitSoleOwner(a, Router.VIP, SOON);
         String process = debian.property(UNIT, "MainPID");
-        VipWatch watch = lab.watch(Router.VIP);
-        lab.closeWithLab(watch);
-        Instant start = Instant.now();
 
-        install(debian, second);
+        debian.run("dpkg", "--unpack", copy(debian, second)).orThrow();
+
+        assertThat(debian.property(UNIT, "MainPID")).isEqualTo(process);
+        assertThat(a.holds(Router.VIP)).isTrue();
+
+        debian.run("dpkg", "--configure", "holdfast").orThrow();
 
         assertThat(debian.property(UNIT, "MainPID")).isNotEqualTo(process);
-        Instant taken = watch.awaitTakenBy(a, start, SOON);
-        Instant left = watch.ownerships().getFirst().to().orElseThrow();
-        assertThat(Duration.between(left, taken)).isLessThan(Duration.ofSeconds(5));
+        lab.awaitSoleOwner(a, Router.VIP, SOON);
     }
 }

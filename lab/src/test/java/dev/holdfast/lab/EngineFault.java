@@ -1,5 +1,6 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.lab.EngineProxy.Call;
@@ -47,8 +48,7 @@ enum EngineFault implements SwarmTrial.Scenario {
             });
             Instant cut = Instant.now();
             lost(trial).forEach(engine -> engine.host().link().cut());
-            // The delays of all calls before the forced recovery add up. We measured 56 s and 65 s.
-            QuorumLoss.awaitRecovery(trial, survivor(trial), cut, Duration.ofSeconds(80));
+            QuorumLoss.awaitRecovery(trial, survivor(trial), cut);
             reconnectLostManagers(trial, 1);
         }
     },
@@ -68,7 +68,7 @@ enum EngineFault implements SwarmTrial.Scenario {
             });
             Instant cut = Instant.now();
             lost(trial).forEach(engine -> engine.host().link().cut());
-            QuorumLoss.awaitRecovery(trial, survivor, cut, Duration.ofMinutes(2));
+            QuorumLoss.awaitRecovery(trial, survivor, cut);
             reconnectLostManagers(trial, 1);
         }
     },
@@ -87,10 +87,8 @@ enum EngineFault implements SwarmTrial.Scenario {
             Instant cut = leader.host().link().cut();
             SwarmCluster.awaitLeader(trial.managersExcept(List.of(leader)), SwarmTrial.RAFT);
             trial.took("leader", cut);
-            Await.until(
-                    "m2 to be MASTER",
-                    SwarmTrial.SOON,
-                    () -> trial.manager(2).host().holds(Router.VIP));
+            waitFor("m2 to be MASTER", SwarmTrial.SOON)
+                    .until(() -> trial.manager(2).host().holds(Router.VIP));
             trial.waitOutDelay();
             trial.assertForces(0);
             trial.proxy(trial.manager(2)).intercept(Interceptor.NONE);

@@ -1,5 +1,6 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Polling.waitFor;
 import static dev.holdfast.lab.RouterPair.VIP_4;
 import static dev.holdfast.lab.RouterPair.VIP_6;
 import static dev.holdfast.lab.RouterPair.awaitLogged;
@@ -135,7 +136,7 @@ enum Fault {
             Firewall.drop(routers.first().host(), Firewall.Direction.INPUT);
             routers.assertStableSince(injectedAt);
             Firewall.open(routers.first().host());
-            routers.assertUnmovedSince(injectedAt, Duration.ZERO);
+            routers.assertUninterruptedSince(injectedAt);
             return injectedAt;
         }
     },
@@ -167,7 +168,7 @@ enum Fault {
                     "10\\.77\\.0\\.100/24 disappeared from eth0 while MASTER, removed by (ip \\(process \\d+\\)|process \\d+, which has since exited); restored");
             awaitLogged(routers.first(), logStart, "fd00:77::100/64 disappeared from eth0 while MASTER; restored");
             routers.awaitOwners(Set.of(routers.first()));
-            routers.assertUnmovedSince(injectedAt, Duration.ofMillis(250));
+            routers.assertUnmovedSince(injectedAt);
             return injectedAt;
         }
     },
@@ -223,7 +224,7 @@ enum Fault {
                         .as("the agent uses the fake clock")
                         .isBetween(offset.minusSeconds(20), offset.plusSeconds(5));
                 routers.assertStableSince(injectedAt);
-                routers.assertUnmovedSince(injectedAt, Duration.ZERO);
+                routers.assertUninterruptedSince(injectedAt);
             }
             FakeClock.set(routers.first().host(), Duration.ofHours(-1));
             Instant restored = unplugAndPlug(routers);
@@ -280,7 +281,7 @@ enum Fault {
                 Instant restored = unplugAndPlug(routers);
                 routers.awaitOwners(Set.of(routers.first()));
                 awaitLogged(routers.first(), logStart, "HTTP: closing 0\\.0\\.0\\.0:9651.*too many open files");
-                Await.until("a client to be cut off", Await.LIMIT, clients::areCutOff);
+                waitFor("a client to be cut off").until(clients::areCutOff);
                 awaitLogged(routers.first(), logStart, "HTTP: listening on");
                 return restored;
             } finally {

@@ -1,21 +1,21 @@
 package dev.holdfast.lab;
 
-import static dev.holdfast.lab.Await.LIMIT;
+import static dev.holdfast.lab.Polling.LIMIT;
+import static dev.holdfast.lab.Polling.holdsFor;
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.hamcrest.Matchers.equalTo;
 
 import dev.holdfast.lab.Router.Mode;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.Arguments;
-import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Tests handovers to Holdfast and to keepalived, triggered by SIGTERM or by the command, while a client probes the VIP
@@ -46,20 +46,14 @@ class HandoverTest {
         COMMAND
     }
 
-    static Stream<Arguments> handovers() {
-        List<Arguments> all = new ArrayList<>();
-        for (Mode mode : List.of(Mode.V2_MULTICAST, Mode.V3_FAST)) {
-            for (Program successor : Program.values()) {
-                for (Trigger trigger : Trigger.values()) {
-                    all.add(Arguments.of(mode, trigger, successor));
-                }
-            }
-        }
-        return all.stream();
-    }
-
     @ParameterizedTest(name = "{0}: by {1}, {2} takes over")
-    @MethodSource("handovers")
+    // Every two values of different parameters meet in one of these cases.
+    @CsvSource({
+        "V2_MULTICAST, TERM, HOLDFAST",
+        "V2_MULTICAST, COMMAND, KEEPALIVED",
+        "V3_FAST, TERM, KEEPALIVED",
+        "V3_FAST, COMMAND, HOLDFAST"
+    })
     void losesAlmostNoProbes(Mode mode, Trigger trigger, Program successor, Lab lab) {
         Host a = lab.host("a");
         Host b = lab.host("b");
@@ -86,16 +80,20 @@ class HandoverTest {
 
         awaitAnswersOf(b, probe);
         lab.awaitSoleOwner(b, Router.VIP, LIMIT);
-        Await.holdsFor("b owns the VIP", Duration.ofSeconds(1), () -> b.holds(Router.VIP));
+        holdsFor("b owns the VIP", Duration.ofSeconds(1), () -> b.holds(Router.VIP));
         assertThat(probe.lostSince(asked)).as("lost probes").isLessThanOrEqualTo(LOST);
         switch (trigger) {
-            case TERM -> assertThat(master.process().awaitExit(LIMIT)).isZero();
+            case TERM -> {
+                assertThat(master.process().awaitExit(LIMIT)).isZero();
+                // The agent only names its successor if it has kept the VIP until that host took over.
+                assertThat(master.log()).contains("stopped (" + b.address() + " took over");
+            }
             case COMMAND -> {
                 assertThat(output).startsWith("VI_1: " + b.address() + " took over after ");
                 master.process().awaitLine("Entering BACKUP STATE: handed over on request", LIMIT);
                 master.awaitVrrpState(Router.INSTANCE, "BACKUP", LIMIT);
                 // Longer than a preemption takes.
-                Await.holdsFor(
+                holdsFor(
                         "a does not preempt",
                         Duration.ofMillis(4L * Router.tolerant(mode, HIGH).intervalMillis() + 500),
                         () -> master.vrrpState(Router.INSTANCE).equals("BACKUP"));
@@ -139,7 +137,7 @@ class HandoverTest {
         assertThat(a.holds(Router.VIP)).isTrue();
         master.process().signal("KILL");
 
-        Await.until("the kernel to remove the VIP", LIMIT, () -> !a.holds(Router.VIP));
+        waitFor("the kernel to remove the VIP").until(() -> !a.holds(Router.VIP));
     }
 
     @Test
@@ -159,7 +157,6 @@ class HandoverTest {
     }
 
     private static void awaitAnswersOf(Host host, Probe probe) {
-        Await.until(
-                "answers from " + host, LIMIT, () -> probe.currentResponder().equals(Optional.of(host.name())));
+        waitFor("answers from " + host).until(() -> probe.currentResponder(), equalTo(Optional.of(host.name())));
     }
 }

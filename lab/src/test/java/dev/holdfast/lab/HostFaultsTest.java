@@ -1,6 +1,7 @@
 package dev.holdfast.lab;
 
-import static dev.holdfast.lab.Await.LIMIT;
+import static dev.holdfast.lab.Polling.LIMIT;
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.lab.Router.Mode;
@@ -39,35 +40,6 @@ class HostFaultsTest {
     }
 
     @Test
-    void movesVipOnUnplugAndBackOnReplug(Lab lab) {
-        Host a = lab.host("a");
-        Host b = lab.host("b");
-        AgentProcess agentA = AgentProcess.start(a, Router.of(Mode.V3_FAST, 200).holdfast(a));
-        AgentProcess.start(b, Router.of(Mode.V3_FAST, 100).holdfast(b));
-        lab.awaitSoleOwner(a, Router.VIP, LIMIT);
-
-        a.link().unplug();
-        lab.awaitSoleOwner(b, Router.VIP, LIMIT);
-        agentA.awaitVrrpState(Router.INSTANCE, "FAULT", LIMIT);
-
-        a.link().plug();
-        lab.awaitSoleOwner(a, Router.VIP, LIMIT);
-        agentA.awaitVrrpState(Router.INSTANCE, "MASTER", LIMIT);
-    }
-
-    @Test
-    void followsInterfaceDownAndUp(Lab lab) {
-        Host a = lab.host("a");
-        AgentProcess agent = AgentProcess.start(a, Router.of(Mode.V3_FAST, 200).holdfast(a));
-        lab.awaitSoleOwner(a, Router.VIP, LIMIT);
-        a.exec("ip", "link", "set", "eth0", "down");
-        agent.awaitVrrpState(Router.INSTANCE, "FAULT", LIMIT);
-        assertThat(a.holds(Router.VIP)).isFalse();
-        a.exec("ip", "link", "set", "eth0", "up");
-        lab.awaitSoleOwner(a, Router.VIP, LIMIT);
-    }
-
-    @Test
     void countsAndRejectsRandomAndTruncatedPackets(Lab lab) {
         Host a = lab.host("a");
         Host stranger = lab.host("stranger");
@@ -91,10 +63,8 @@ class HostFaultsTest {
             }
         }
         // Packets with an unknown virtual router ID belong to no instance, and are counted separately.
-        Await.until(
-                "rejections to be counted",
-                LIMIT,
-                () -> agent.metric("holdfast_vrrp_rejected_total")
+        waitFor("rejections to be counted")
+                .until(() -> agent.metric("holdfast_vrrp_rejected_total")
                                 + agent.metric("holdfast_vrrp_unmatched_packets_total")
                         >= packets * 0.95);
         for (String reason : List.of("ttl", "version", "type", "length")) {

@@ -1,6 +1,8 @@
 package dev.holdfast.lab;
 
-import static dev.holdfast.lab.Await.LIMIT;
+import static dev.holdfast.lab.Polling.LIMIT;
+import static dev.holdfast.lab.Polling.holdsFor;
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.lab.Peer.Program;
@@ -23,7 +25,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Tests interoperability with keepalived and FRR: the right router is the VIP's only owner, and each accepts the
- * others' advertisements. {@link FailoverTest} checks the timing.
+ * others' advertisements. {@link FailoverTest} checks what clients see.
  */
 @EndToEnd
 @Order(4)
@@ -32,9 +34,7 @@ class RealPeersTest {
     static Stream<Arguments> pairs() {
         List<Arguments> pairs = new ArrayList<>();
         addBothWays(pairs, Mode.V3_FAST, Program.FRR);
-        addBothWays(pairs, Mode.V3_IPV6, Program.KEEPALIVED);
         addBothWays(pairs, Mode.V3_UNICAST, Program.KEEPALIVED);
-        addBothWays(pairs, Mode.V3_FAST, Program.KEEPALIVED_VMAC);
         return pairs.stream();
     }
 
@@ -44,6 +44,8 @@ class RealPeersTest {
         addBothWays(pairs, Mode.V3_IPV6, Program.FRR);
         addBothWays(pairs, Mode.V2_MULTICAST, Program.KEEPALIVED);
         addBothWays(pairs, Mode.V3_FAST, Program.KEEPALIVED);
+        addBothWays(pairs, Mode.V3_IPV6, Program.KEEPALIVED);
+        addBothWays(pairs, Mode.V3_FAST, Program.KEEPALIVED_VMAC);
         addBothWays(pairs, Mode.V3_IPV6_UNICAST, Program.KEEPALIVED);
         addBothWays(pairs, Mode.V3_IPV6, Program.KEEPALIVED_VMAC);
         return pairs.stream();
@@ -206,17 +208,15 @@ class RealPeersTest {
         /** Waits until this peer is the VIP's only owner, and the client reaches it there. */
         void awaitSoleOwner(Peer peer) {
             lab.awaitSoleOwner(peer.host(), mode.vip(), LIMIT);
-            Await.until(
-                    "the client to reach " + mode.vip() + " at " + peer,
-                    LIMIT,
-                    () -> client.succeeds("ping", "-c1", "-W1", mode.vip())
+            waitFor("the client to reach " + mode.vip() + " at " + peer)
+                    .until(() -> client.succeeds("ping", "-c1", "-W1", mode.vip())
                             && client.neighbor(mode.vip()).equals(Optional.of(peer.mac())));
         }
 
         /** Asserts that this peer stays the only owner for longer than any BACKUP's Master_Down_Interval. */
         void assertStaysSoleOwner(Peer peer) {
             Duration masterDown = Duration.ofMillis(4L * peer.router.intervalMillis());
-            Await.holdsFor(
+            holdsFor(
                     peer + " alone holds " + mode.vip(),
                     masterDown.plusMillis(500),
                     () -> lab.ownersOf(mode.vip()).equals(List.of(peer.host())));

@@ -1,10 +1,13 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.hamcrest.Matchers.equalTo;
 
 import com.sun.net.httpserver.HttpServer;
 import com.sun.net.httpserver.SimpleFileServer;
 import dev.holdfast.lab.Router.Mode;
+import dev.holdfast.vrrp.election.TransitionReason;
 import java.net.InetSocketAddress;
 import java.net.URL;
 import java.nio.file.Path;
@@ -13,6 +16,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -96,10 +100,9 @@ class ReleaseTest {
         for (Debian host : hosts) {
             host.write("/usr/local/share/ca-certificates/site.crt", certificate + "\n");
             on(host, "update-ca-certificates");
-            Await.until(
-                    "HTTPS",
-                    SOON,
-                    () -> host.run("curl", "-fs", HTTPS_URL + "/install.sh").ok());
+            waitFor("HTTPS", SOON)
+                    .until(() ->
+                            host.run("curl", "-fs", HTTPS_URL + "/install.sh").ok());
         }
     }
 
@@ -109,6 +112,17 @@ class ReleaseTest {
 
     private static String on(Debian host, String script) {
         return host.run("sh", "-ec", script).orThrow().out();
+    }
+
+    /** Asserts that each MASTER kept the VIP until a successor had taken it, and that no host waited for a timeout. */
+    private static void assertOnlyHandoversSince(Instant since, List<Debian> hosts) {
+        String journals = hosts.stream()
+                .map(host -> on(host, "journalctl --unit holdfast --output cat --since @" + since.getEpochSecond()))
+                .collect(Collectors.joining());
+
+        assertThat(journals)
+                .contains(TransitionReason.MASTER_RESIGNED.text(), " took over with priority ")
+                .doesNotContain(TransitionReason.MASTER_DOWN.text(), "no other host took over");
     }
 
     /** Covers both Debian 13 and Debian 12. */
@@ -139,36 +153,33 @@ class ReleaseTest {
             on(host, "systemctl start holdfast");
             lab.awaitSoleOwner(first.host(), Router.VIP, SOON);
         }
-        Await.untilEqual(
-                "hosts in an ordinary user's status",
-                SOON,
-                () -> on(first, "setpriv --reuid=nobody --clear-groups holdfast")
-                        .lines()
-                        .filter(line -> line.matches("\\S+  .*  (MASTER|BACKUP)\\b.*"))
-                        .count(),
-                3L);
+        waitFor("hosts in an ordinary user's status", SOON)
+                .until(
+                        () -> on(first, "setpriv --reuid=nobody --clear-groups holdfast")
+                                .lines()
+                                .filter(line -> line.matches("\\S+  .*  (MASTER|BACKUP)\\b.*"))
+                                .count(),
+                        equalTo(3L));
         System.out.println("From nothing to an address on three hosts: "
                 + Duration.between(began, Instant.now()).toSeconds() + " s");
         Probe probe = new Probe(
                 lab.host("client"), Router.VIP, hosts.stream().map(Debian::host).toList());
         lab.closeWithLab(probe);
-        Await.until("an answer", SOON, () -> probe.currentResponder().isPresent());
+        waitFor("an answer", SOON).until(() -> probe.currentResponder().isPresent());
         Instant upgrade = Instant.now();
 
         offer(NEW);
         for (Debian host : hosts) {
             on(host, INSTALL);
             assertThat(on(host, "dpkg-query --show holdfast")).endsWith(NEW + "\n");
-            Await.until(
-                    "the upgraded host to stand by",
-                    SOON,
-                    () -> on(host, "cat /run/holdfast/state").contains("BACKUP")
+            waitFor("the upgraded host to stand by", SOON)
+                    .until(() -> on(host, "cat /run/holdfast/state").contains("BACKUP")
                             && lab.ownersOf(Router.VIP).size() == 1);
         }
 
-        assertThat(probe.longestGapSince(upgrade).length())
-                .as("a failover without a handover takes three advertisement intervals")
-                .isLessThan(Duration.ofSeconds(2));
+        assertOnlyHandoversSince(upgrade, hosts);
+        waitFor("an answer after the upgrade", SOON)
+                .until(() -> probe.currentResponder().isPresent());
     }
 
     /**
@@ -324,11 +335,13 @@ class ReleaseTest {
         Probe probe = new Probe(
                 lab.host("client"), Router.VIP, hosts.stream().map(Debian::host).toList());
         lab.closeWithLab(probe);
-        Await.until("an answer", SOON, () -> probe.currentResponder().isPresent());
+        waitFor("an answer", SOON).until(() -> probe.currentResponder().isPresent());
         Instant began = Instant.now();
         assertThat(play(hosts, upgrade).orThrow().out()).containsPattern("(?s)(changed=1 .*){2}");
         hosts.forEach(host -> assertThat(on(host, "dpkg-query --show holdfast")).endsWith(NEW + "\n"));
-        assertThat(probe.longestGapSince(began).length()).isLessThan(Duration.ofSeconds(2));
+        assertOnlyHandoversSince(began, hosts);
+        waitFor("an answer after the upgrade", SOON)
+                .until(() -> probe.currentResponder().isPresent());
 
         // When the first host is reinstalled, it must never create a second cluster.
         on(first, "apt-get purge -y holdfast && rm -rf /etc/holdfast /var/lib/holdfast");

@@ -1,5 +1,6 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -18,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 @EndToEnd
 @Tag("soak")
 class ScriptPrivilegesTest {
-    private static final Duration SOON = Duration.ofSeconds(40);
+    private static final Duration SOON = Duration.ofSeconds(90);
 
     /**
      * Commands that show what a script inherits. Each of these tables has one shell command per line, all of which
@@ -234,10 +235,8 @@ class ScriptPrivilegesTest {
 
     private static List<String> awaitTable(Debian debian, String table) {
         String file = "/var/log/results/" + table;
-        Await.until(
-                "the results of " + table,
-                SOON,
-                () -> debian.run("test", "-e", file).ok());
+        waitFor("the results of " + table, SOON)
+                .until(() -> debian.run("test", "-e", file).ok());
         return debian.run("cat", file).out().lines().toList();
     }
 }

@@ -1,5 +1,6 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -13,6 +14,7 @@ import java.net.StandardProtocolFamily;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
 import java.time.Duration;
+import java.time.Instant;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -40,23 +42,20 @@ class TcpConnectionsTest {
             assertThat(a.call(() -> TcpConnections.silencesTo(2377)))
                     .as("nothing was received yet")
                     .isEmpty();
+            Instant written = Instant.now();
             accepted.getOutputStream().write(1);
-            Await.until(
-                    "the silence to grow",
-                    Await.LIMIT,
-                    () -> a.call(() -> TcpConnections.silencesTo(2377))
+            waitFor("the silence to grow")
+                    .until(() -> a.call(() -> TcpConnections.silencesTo(2377))
                                     .getOrDefault(raft.getAddress(), Duration.ZERO)
                                     .toMillis()
                             > 100);
             assertThat(a.call(() -> TcpConnections.silencesTo(2377)).get(raft.getAddress()))
-                    .isLessThan(Duration.ofSeconds(20));
+                    .isLessThan(written.until(Instant.now()).plusSeconds(1));
             b.link().cut();
             stalled.write(ByteBuffer.allocate(1));
             other.write(ByteBuffer.allocate(1));
-            Await.until(
-                    "both to stall",
-                    Await.LIMIT,
-                    () -> a.call(() -> TcpConnections.stalledTo(raft) && TcpConnections.stalledTo(web)));
+            waitFor("both to stall")
+                    .until(() -> a.call(() -> TcpConnections.stalledTo(raft) && TcpConnections.stalledTo(web)));
 
             assertThat(a.call(() -> TcpConnections.resetStalledTo(elsewhere))).isZero();
             assertThat(a.call(() -> TcpConnections.resetStalledTo(raft))).isOne();

@@ -2,6 +2,8 @@ package dev.holdfast.lab;
 
 import static dev.holdfast.lab.AgentCluster.VIP;
 import static dev.holdfast.lab.Examples.ADDRESS;
+import static dev.holdfast.lab.Polling.holdsFor;
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
@@ -18,7 +20,6 @@ import org.junit.jupiter.api.Test;
 @Tag("soak")
 class VipFollowsProxyTest {
     private static final Duration SOON = Duration.ofMinutes(2);
-    private static final Duration PROMPTLY = Duration.ofSeconds(5);
 
     /** Longer than an unresponsive port takes to cause a failover and a warning. */
     private static final Duration WATCH = Duration.ofSeconds(12);
@@ -41,12 +42,12 @@ class VipFollowsProxyTest {
         options.add("--publish=mode=host,target=80,published=" + port);
         options.add("--constraint=node.hostname==" + engine.host().name());
         Swarm.createWebService(manager, name, options);
-        awaitPort(engine.host().address(), port, SOON);
+        awaitPort(engine.host().address(), port);
     }
 
-    private void awaitPort(String address, int port, Duration limit) {
+    private void awaitPort(String address, int port) {
         String url = "http://" + address + ":" + port + "/";
-        Await.until(url, limit, () -> cluster.gateway().succeeds("curl", "-s", "-m", "0.5", "--noproxy", "*", url));
+        waitFor(url, SOON).until(() -> cluster.gateway().succeeds("curl", "-s", "-m", "0.5", "--noproxy", "*", url));
     }
 
     private void assertNoVipWarning() {
@@ -66,34 +67,35 @@ class VipFollowsProxyTest {
         Dockerd edge = cluster.engines().getLast();
         AgentProcess agent = agents.getLast();
         deployOn(edge, "proxy", 80);
-        awaitPort(VIP, 80, PROMPTLY);
+        awaitPort(VIP, 80);
         deployOn(manager, "dns", 53, "--mode=global");
-        Await.holdsFor("the VIP stays", WATCH, () -> edge.host().holds(VIP));
+        holdsFor("the VIP stays", WATCH, () -> edge.host().holds(VIP));
         assertNoVipWarning();
 
         agent.terminate();
         agent.restart();
         agent.process().awaitLine("Peers: listening", SOON);
-        awaitPort(VIP, 80, PROMPTLY);
+        awaitPort(VIP, 80);
 
         edge.stop();
-        Await.until("the VIP to leave", SOON, () -> !edge.host().holds(VIP));
+        waitFor("the VIP to leave", SOON).until(() -> !edge.host().holds(VIP));
         edge.relaunch(lab);
-        awaitPort(edge.host().address(), 80, SOON);
-        awaitPort(VIP, 80, PROMPTLY);
+        awaitPort(edge.host().address(), 80);
+        awaitPort(VIP, 80);
 
         // Simulate a reboot that lasts until the other hosts' priority penalty has expired.
         agent.terminate();
         edge.stop();
-        Await.until(
-                "the penalty to end",
-                SOON,
-                () -> !agents.getFirst().status().toString().contains("another host is better able to serve the VIP"));
+        waitFor("the penalty to end", SOON)
+                .until(() -> !agents.getFirst()
+                        .status()
+                        .toString()
+                        .contains("another host is better able to serve the VIP"));
         edge.relaunch(lab);
         agent.restart();
         agent.process().awaitLine("Peers: listening", SOON);
-        awaitPort(edge.host().address(), 80, SOON);
-        awaitPort(VIP, 80, PROMPTLY);
+        awaitPort(edge.host().address(), 80);
+        awaitPort(VIP, 80);
     }
 
     @Test
@@ -112,17 +114,16 @@ class VipFollowsProxyTest {
                     ports: ["80:80"]
                 """.formatted(Dockerd.IMAGE));
         Examples.compose(edge, "up -d");
-        awaitPort(edge.host().address(), 80, SOON);
-        awaitPort(VIP, 80, WATCH);
+        awaitPort(edge.host().address(), 80);
+        awaitPort(VIP, 80);
 
         reboot(edge, agent, lab);
-        awaitPort(edge.host().address(), 80, SOON);
-        awaitPort(VIP, 80, WATCH);
+        awaitPort(edge.host().address(), 80);
+        awaitPort(VIP, 80);
 
         Examples.compose(edge, "up -d --force-recreate");
         Examples.compose(edge, "stop");
-        Await.holdsFor(
-                "the VIP stays, without an error", WATCH, () -> edge.host().holds(VIP) && !isProxyReported());
+        holdsFor("the VIP stays, without an error", WATCH, () -> edge.host().holds(VIP) && !isProxyReported());
         assertThat(agent.log()).doesNotContain("proxy-stopped");
         Examples.compose(edge, "down");
 
@@ -130,23 +131,24 @@ class VipFollowsProxyTest {
         manager.docker("network", "create", "--driver=overlay", "--attachable", "proxy");
         runProxy(edge, "traefik", "--restart=always", "--network=proxy");
         reboot(edge, agent, lab);
-        awaitPort(edge.host().address(), 80, SOON);
-        awaitPort(VIP, 80, WATCH);
+        awaitPort(edge.host().address(), 80);
+        awaitPort(VIP, 80);
         edge.docker("rm", "--force", "traefik");
         assertThat(agent.log()).doesNotContain("proxy-stopped");
 
         runProxy(edge, "caddy", "--restart=no");
         edge.docker("exec", "-d", "caddy", "/bin/busybox", "touch", "/crash");
-        Await.until("the crash to be reported", SOON, this::isProxyReported);
+        waitFor("the crash to be reported", SOON).until(this::isProxyReported);
         edge.docker("start", "caddy");
-        Await.until("the error to end", SOON, () -> !isProxyReported());
+        waitFor("the error to end", SOON).until(() -> !isProxyReported());
 
         agent.terminate();
         edge.restart(lab);
         agent.restart();
-        Await.until("the proxy that a power failure has stopped to be reported", SOON, this::isProxyReported);
+        waitFor("the proxy that a power failure has stopped to be reported", SOON)
+                .until(this::isProxyReported);
         edge.docker("rm", "caddy");
-        Await.until("the error to end", SOON, () -> !isProxyReported());
+        waitFor("the error to end", SOON).until(() -> !isProxyReported());
     }
 
     /** Runs a standalone web server that exits when the file /crash appears, and waits until it answers at the VIP. */
@@ -156,13 +158,13 @@ class VipFollowsProxyTest {
         String script = "trap exit TERM; httpd -h /; until rm /crash; do sleep 1; done; exit 1";
         command.addAll(List.of(Dockerd.IMAGE, "/bin/busybox", "sh", "-c", script));
         engine.docker(command.toArray(String[]::new));
-        awaitPort(VIP, 80, WATCH);
+        awaitPort(VIP, 80);
     }
 
     private static void reboot(Dockerd engine, AgentProcess agent, Lab lab) {
         agent.terminate();
         engine.stop();
-        Await.until("the VIP to leave", SOON, () -> !engine.host().holds(VIP));
+        waitFor("the VIP to leave", SOON).until(() -> !engine.host().holds(VIP));
         engine.relaunch(lab);
         engine.awaitAnswer();
         agent.restart();
@@ -181,25 +183,30 @@ class VipFollowsProxyTest {
         deployOn(manager, "dns1", 53, "--container-label=holdfast.address=" + ADDRESS);
         lab.awaitSoleOwner(manager.host(), ADDRESS, SOON);
         deployOn(second, "dns2", 53, "--container-label=holdfast.address=" + ADDRESS);
-        Await.holdsFor("the VIP stays", WATCH, () -> manager.host().holds(ADDRESS));
+        holdsFor("the VIP stays", WATCH, () -> manager.host().holds(ADDRESS));
         assertNoVipWarning();
 
         manager.host().link().unplug();
-        awaitPort(ADDRESS, 53, PROMPTLY);
+        awaitPort(ADDRESS, 53);
     }
 
     @Test
-    void rollingUpdateOfUnlabeledProxyLeavesNoGap(Lab lab) {
+    void vipLeavesUnlabeledProxyDuringItsRollingUpdate(Lab lab) {
         start(lab);
         List<String> options = new ArrayList<>(Swarm.AT_PORT_80_OF_EACH_HOST);
         options.addAll(List.of("--network=backend", "--update-delay=5s", "--stop-signal=KILL"));
         Swarm.createService(manager, "proxy", options, "sh", "-c", "hostname >/index.html; sleep 2; httpd -f -h /");
-        cluster.engines().forEach(engine -> awaitPort(engine.host().address(), 80, SOON));
+        cluster.engines().forEach(engine -> awaitPort(engine.host().address(), 80));
 
-        try (ShortRequests client = new ShortRequests(cluster.gateway(), VIP)) {
-            ShortRequests.Tally tally = client.during(() -> Swarm.update(manager, "proxy", SOON));
-            assertThat(tally.longestGap()).isLessThan(Duration.ofSeconds(1));
-        }
+        awaitPort(VIP, 80);
+        VipWatch watch = lab.watch(VIP);
+
+        Swarm.update(manager, "proxy", SOON);
+
+        // Every host serves again after its own restart, so the VIP only moves if the agent reacts before that.
+        assertThat(watch.ownerships().stream().map(VipWatch.Ownership::host).distinct())
+                .hasSizeGreaterThan(1);
+        awaitPort(VIP, 80);
         assertNoVipWarning();
     }
 }

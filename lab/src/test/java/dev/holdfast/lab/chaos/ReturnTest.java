@@ -1,9 +1,9 @@
 package dev.holdfast.lab.chaos;
 
+import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.lab.AgentProcess;
-import dev.holdfast.lab.Await;
 import dev.holdfast.lab.EndToEnd;
 import dev.holdfast.lab.Engine;
 import dev.holdfast.lab.Lab;
@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests hosts that return after Swarm has marked them Down, using the shop application of the chaos soak test. */
 @EndToEnd
+@Tag("soak")
 @Order(1)
 class ReturnTest {
 
@@ -49,7 +50,6 @@ class ReturnTest {
     }
 
     @Test
-    @Tag("soak")
     void startsNoTaskBesideOneThatSwarmHasEvicted(Lab lab) {
         ChaosCluster cluster = new ChaosCluster(lab, new NamespaceTestbed(lab, FailoverTool.HOLDFAST));
         Checker checker = new Checker(cluster);
@@ -75,10 +75,8 @@ class ReturnTest {
     /** Depending on what else is due, the sentence is the title or a line of the text. */
     private static void awaitMessage(ChaosCluster cluster, boolean mustBeCritical, String regex) {
         Pattern pattern = Pattern.compile(regex);
-        Await.until(
-                "the message " + regex,
-                Await.LIMIT,
-                () -> cluster.messages.stream()
+        waitFor("the message " + regex)
+                .until(() -> cluster.messages.stream()
                         .map(ChaosCluster.Delivery::message)
                         .anyMatch(message -> (message.critical() || !mustBeCritical)
                                 && pattern.asPredicate().test(message.title() + message.text())));

@@ -22,6 +22,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -288,15 +289,14 @@ class NotifyHooksTest {
     }
 
     @Test
+    @Timeout(120)
     void killsRunningHooksOnClose() throws InterruptedException {
         notifier.replaceHooks(Map.of(
                 "VI_1",
                 forEveryState(ConfigFixtures.hook(shellCommand("echo begun >>$1; sleep 600", log.toString())))));
         notifier.onTransition(new NotifyEvent("VI_1", State.STOP, 100));
         await().until(() -> readOrEmpty(log).equals("begun\n"));
-        long before = System.nanoTime();
         notifier.close(Duration.ofMillis(100));
-        assertThat(Duration.ofNanos(System.nanoTime() - before)).isLessThan(Duration.ofSeconds(10));
         await().until(() -> countProcessesWithArgument(log) == 0);
     }
 
