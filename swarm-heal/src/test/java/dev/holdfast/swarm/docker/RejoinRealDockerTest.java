@@ -29,6 +29,7 @@ import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.core.world.actions.ActionHistory;
 import dev.holdfast.swarm.core.world.nodes.KnownPeers;
+import dev.holdfast.swarm.host.FakeAddresses;
 import dev.holdfast.swarm.host.HealClock;
 import dev.holdfast.swarm.host.StateDirectory;
 import dev.holdfast.swarm.host.Threads;
@@ -163,7 +164,7 @@ class RejoinRealDockerTest {
                 new ReconcilerFixture(new InMemoryStateDirectory()).fake(HostGateway.class),
                 _ -> true,
                 (witness, _) -> new Witness.ProbeResult(witness, Witness.Outcome.SILENT, "not asked"),
-                () -> Set.of(InetAddress.ofLiteral(DockerCluster.address(number))),
+                FakeAddresses.withoutRoutes(Set.of(InetAddress.ofLiteral(DockerCluster.address(number)))),
                 () -> Duration.ofDays(1000),
                 peers,
                 StateDirectory.in(directory.resolve("state" + number)),

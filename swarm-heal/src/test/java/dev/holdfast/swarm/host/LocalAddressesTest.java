@@ -14,7 +14,7 @@ class LocalAddressesTest {
     void neverChoosesVipAsReplacement() {
         InetAddress vip = SwarmFixtures.ip("10.0.0.70");
         InetAddress leased = SwarmFixtures.ip("10.0.0.99");
-        LocalAddresses host = new FakeHost(Set.of(vip, leased), vip);
+        LocalAddresses host = new FakeAddresses(Set.of(vip, leased), Optional.of(vip));
         assertThat(host.replacementFor(SwarmFixtures.ip("10.0.0.1"), Set.of(vip)))
                 .contains(new LocalAddresses.Source("eth0", leased));
     }
@@ -22,20 +22,13 @@ class LocalAddressesTest {
     @Test
     void findsNoReplacementForPresentOrNatAddress() {
         InetAddress privateAddress = SwarmFixtures.ip("10.0.0.7");
-        LocalAddresses host = new FakeHost(Set.of(privateAddress), privateAddress);
-        assertThat(host.replacementFor(privateAddress)).isEmpty();
+        LocalAddresses host = FakeAddresses.routedFrom(privateAddress);
+        assertThat(host.replacementFor(privateAddress, Set.of())).isEmpty();
         // A public address that a privately addressed host lacks is probably its NAT address, and was never lost.
-        assertThat(host.replacementFor(SwarmFixtures.ip("203.0.113.7"))).isEmpty();
+        assertThat(host.replacementFor(SwarmFixtures.ip("203.0.113.7"), Set.of()))
+                .isEmpty();
         // In contrast, a missing private address has really been replaced.
-        assertThat(host.replacementFor(SwarmFixtures.ip("192.168.1.7")))
+        assertThat(host.replacementFor(SwarmFixtures.ip("192.168.1.7"), Set.of()))
                 .contains(new LocalAddresses.Source("eth0", privateAddress));
-    }
-
-    /** A host that routes everything over eth0 with one source address. */
-    private record FakeHost(Set<InetAddress> current, InetAddress source) implements LocalAddresses {
-        @Override
-        public Optional<Source> sourceFor(InetAddress target) {
-            return Optional.of(new Source("eth0", source));
-        }
     }
 }

@@ -29,6 +29,7 @@ import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.actions.ActionHistory;
+import dev.holdfast.swarm.host.FakeAddresses;
 import dev.holdfast.swarm.host.HealClock;
 import dev.holdfast.swarm.host.LocalAddresses;
 import dev.holdfast.swarm.host.StateDirectory;
@@ -101,7 +102,7 @@ public final class ReconcilerFixture implements HealListener, Threads {
     /** How the other managers' Swarm ports respond to the probes of a quarantine. */
     public PortOutcome swarmPorts = PortOutcome.REFUSED;
 
-    public LocalAddresses addresses = () -> Set.of(SwarmFixtures.ip("10.0.0.1"));
+    public LocalAddresses addresses = FakeAddresses.withoutRoutes(Set.of(SwarmFixtures.ip("10.0.0.1")));
     /** Receives the exceptions that the loop catches. By default, they fail the test. */
     public Consumer<String> onError = error -> {
         throw new AssertionError(error);

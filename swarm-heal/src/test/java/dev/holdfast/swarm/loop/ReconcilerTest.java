@@ -39,14 +39,13 @@ import dev.holdfast.swarm.core.world.DockerState;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.actions.ActionHistory;
 import dev.holdfast.swarm.core.world.queries.Query;
+import dev.holdfast.swarm.host.FakeAddresses;
 import dev.holdfast.swarm.host.HealClock;
-import dev.holdfast.swarm.host.LocalAddresses;
 import dev.holdfast.swarm.host.StateDirectory;
 import dev.holdfast.swarm.journal.Journal;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
-import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -431,17 +430,7 @@ class ReconcilerTest {
     @Test
     void diagnosesAddressChangeAfterForceWithNewAddress() {
         // The host and GET /info have the new address 10.0.0.99, but the node list still has m1 at 10.0.0.1.
-        fixture.addresses = new LocalAddresses() {
-            @Override
-            public Set<InetAddress> current() {
-                return Set.of(SwarmFixtures.ip("10.0.0.99"));
-            }
-
-            @Override
-            public Optional<Source> sourceFor(InetAddress other) {
-                return Optional.of(new Source("eth0", SwarmFixtures.ip("10.0.0.99")));
-            }
-        };
+        fixture.addresses = FakeAddresses.routedFrom(SwarmFixtures.ip("10.0.0.99"));
         var info = new DockerReplies.SwarmInfo(
                 "active",
                 true,

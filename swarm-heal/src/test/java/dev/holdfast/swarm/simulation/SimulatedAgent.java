@@ -33,6 +33,7 @@ import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.core.world.actions.ActionHistory;
 import dev.holdfast.swarm.core.world.nodes.KnownPeers;
 import dev.holdfast.swarm.core.world.queries.Query;
+import dev.holdfast.swarm.host.FakeAddresses;
 import dev.holdfast.swarm.host.HealClock;
 import dev.holdfast.swarm.host.Threads;
 import dev.holdfast.swarm.loop.HealListener;
@@ -186,7 +187,7 @@ final class SimulatedAgent implements AgentUnderTest, Peers, ManagerProbe, HealL
                 api,
                 managerProbe,
                 (witness, _) -> new Witness.ProbeResult(witness, probeWitness(), "asked"),
-                () -> localAddresses,
+                FakeAddresses.withoutRoutes(localAddresses),
                 host::uptime,
                 peers,
                 new SimulatedDisk(process),

@@ -163,7 +163,8 @@ final class SwarmProbe implements Probe {
         if (!affectedState || nodeAddress.isEmpty() || vips.contains(nodeAddress.get())) {
             return Optional.empty();
         }
-        boolean addressChanged = host.replacementFor(nodeAddress.get()).isPresent();
+        boolean addressChanged =
+                host.replacementFor(nodeAddress.get(), Set.of()).isPresent();
         if (addressChanged && poll.othersLeadOrCanHeal().getAsBoolean()) {
             return unhealthy(
                     "this host no longer has " + snapshot.nodeAddress().orElseThrow() + ", its address in the Swarm");

@@ -14,6 +14,7 @@ import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.NodeRole;
 import dev.holdfast.swarm.core.cluster.NodeState;
+import dev.holdfast.swarm.core.cluster.Subnet;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
@@ -194,6 +195,16 @@ class SwarmProbeTest {
             @Override
             public Optional<Source> sourceFor(InetAddress other) {
                 return Optional.of(new Source("eth0", currentAddress));
+            }
+
+            @Override
+            public List<Subnet> subnets() {
+                return List.of();
+            }
+
+            @Override
+            public boolean lacksRouteVia(InetAddress target, InetAddress own) {
+                return false;
             }
         };
         var poll = pollOfSwarmMember(snapshot(SwarmState.NO_LEADER), othersCanServe);

@@ -19,16 +19,7 @@ import java.util.stream.Stream;
  * this record, so they cannot disagree. No rule depends on it. Like the {@link Recovery} itself, it is derived from the
  * journal and from Docker's state, so it is also known after a restart of the agent.
  *
- * <p>The phases are CHECK, FORCE, HOLD, SNAPSHOT, RESTART, ACTIVATE and DONE, in that order. The first of these
- * situations that applies determines the progress:
- *
- * <ol>
- *   <li>The call to force a new cluster is running: FORCE, normal.
- *   <li>A new cluster was forced, but a later step needs the operator: that step's phase, blocked.
- *   <li>A new cluster was forced, and the later steps are under way or complete: the current phase, normal.
- *   <li>The last attempt has failed, or its result is unknown: FORCE, failed or blocked.
- *   <li>This host is responsible for a Swarm without a leader: CHECK, blocked if a safety check refuses.
- * </ol>
+ * <p>The phases are CHECK, FORCE, HOLD, SNAPSHOT, RESTART, ACTIVATE and DONE, in that order.
  *
  * @param phase the current phase; {@link Phase#DONE} once the Swarm has a leader and nothing is left to do now
  * @param detail what the phase is waiting for, or why it is blocked or has failed, as a clause without a final period
@@ -75,60 +66,82 @@ public record RecoveryProgress(Phase phase, State state, Optional<String> detail
      */
     public static Optional<RecoveryProgress> of(World world, Plan forcePlan, Plan holdPlan, Plan recoverPlan) {
         if (Recovery.isRunning(Action.FORCE, world)) {
-            return Optional.of(upToForce(Phase.FORCE, State.NORMAL, Optional.empty()));
+            return upToForce(Phase.FORCE, State.NORMAL, Optional.empty());
         }
-        return Recovery.of(world)
-                .flatMap(recovery ->
-                        whileBlocked(recovery, recoverPlan).or(() -> whileProceeding(recovery, holdPlan, recoverPlan)))
-                .or(() -> afterUnsuccessfulForce(world))
-                .or(() -> whileChecking(world, forcePlan));
-    }
-
-    private static Optional<RecoveryProgress> whileChecking(World world, Plan forcePlan) {
+        Optional<RecoveryProgress> afterForce =
+                Recovery.of(world).flatMap(recovery -> afterForce(recovery, holdPlan, recoverPlan));
+        if (afterForce.isPresent()) {
+            return afterForce;
+        }
+        if (world.hasLeader()) {
+            // If a force was interrupted, it may be unknown whether it took effect, and therefore whether Docker needs
+            // a restart. No repairs follow such a force, so the operator has to decide.
+            return Recovery.isInDoubt(world)
+                    ? upToForce(Phase.FORCE, State.BLOCKED, Optional.of(Reason.RESULT_UNKNOWN.text()))
+                    : Optional.empty();
+        }
+        Optional<String> failure = findForceFailure(world);
+        if (failure.isPresent()) {
+            return upToForce(Phase.FORCE, State.FAILED, failure);
+        }
         if (!world.docker().is(SwarmState.NO_LEADER) || forcePlan.reason() == Reason.NOT_MASTER) {
             return Optional.empty();
         }
         if (!world.policy().forcesAutomatically()) {
             String detail = "the policy is " + world.policy().label() + ", so the recovery waits for an operator";
-            return Optional.of(upToForce(Phase.CHECK, State.BLOCKED, Optional.of(detail)));
+            return upToForce(Phase.CHECK, State.BLOCKED, Optional.of(detail));
         }
         State state = forcePlan instanceof Plan.Refuse ? State.BLOCKED : State.NORMAL;
-        return Optional.of(upToForce(Phase.CHECK, state, explainWait(forcePlan)));
+        return upToForce(Phase.CHECK, state, explainWait(forcePlan));
     }
 
-    /** Returns the progress if the latest attempt to force a new cluster has failed, or if its result is unknown. */
-    private static Optional<RecoveryProgress> afterUnsuccessfulForce(World world) {
-        if (world.hasLeader()) {
-            // If a force was interrupted, it may be unknown whether it took effect, and therefore whether Docker needs
-            // a restart. No repairs follow such a force, so the operator has to decide.
-            return Recovery.isInDoubt(world)
-                    ? Optional.of(upToForce(Phase.FORCE, State.BLOCKED, Optional.of(Reason.RESULT_UNKNOWN.text())))
+    /** Returns the progress after a successful force, or empty if that recovery no longer explains Docker's state. */
+    private static Optional<RecoveryProgress> afterForce(Recovery recovery, Plan holdPlan, Plan recoverPlan) {
+        if (isRestartLeftToOperator(recovery)) {
+            Optional<String> blocker = recovery.findRestartBlocker().map(Plan::explanation);
+            return reached(Phase.RESTART, State.BLOCKED, blocker, recovery);
+        }
+        Phase phase = visiblePhase(recovery);
+        Optional<String> failingStep = findFailingStep(recovery);
+        if (failingStep.isPresent()) {
+            return reached(phase, State.BLOCKED, failingStep, recovery);
+        }
+        if (isQuiet(recovery) && shouldBeProceeding(recovery)) {
+            return reached(phase, State.BLOCKED, Optional.of(describeStall(recovery, recoverPlan)), recovery);
+        }
+        if (!recovery.world().hasLeader()) {
+            String detail = "waiting for Docker to " + (phase == Phase.RESTART ? "start and " : "") + "elect a leader";
+            return awaitsLeader(recovery)
+                    ? reached(phase, State.NORMAL, Optional.of(detail), recovery)
                     : Optional.empty();
         }
-        return world.history()
-                .lastExecuted(Action.FORCE)
-                .filter(force -> force.failed() && force.endedAt().isYoungerThan(Outcomes.MAX_AGE, world.now()))
-                // If there has been a leader since then, the failure belongs to an earlier loss of the quorum.
-                .filter(force -> world.docker().leaderSeenAt().isBefore(force.endedAt()))
-                .map(force -> upToForce(Phase.FORCE, State.FAILED, Optional.of(force.message())));
+        if (isComplete(recovery)) {
+            return reached(Phase.DONE, State.NORMAL, Optional.empty(), recovery);
+        }
+        if (phase == Phase.DONE) {
+            // No step is due, but the completion cannot be confirmed right now.
+            return Optional.empty();
+        }
+        Plan plan = phase == Phase.HOLD || phase == Phase.ACTIVATE ? holdPlan : recoverPlan;
+        return reached(phase, State.NORMAL, explainWait(plan), recovery);
     }
 
-    /** Returns the progress if a restart is left to the operator, a step keeps failing, or the recovery has stalled. */
-    private static Optional<RecoveryProgress> whileBlocked(Recovery recovery, Plan recoverPlan) {
-        World world = recovery.world();
-        // A recovery passes over the RESTART phase if Holdfast cannot restart Docker, so a restart that is left to the
-        // operator shows as one that is still needed in a later phase.
-        boolean isRestartLeftOver = recovery.phase().isAfter(Phase.RESTART)
+    /** Returns the error of the latest attempt to force a new cluster, unless there has been a leader since then. */
+    private static Optional<String> findForceFailure(World world) {
+        return world.history()
+                .lastExecuted(Action.FORCE)
+                .filter(force -> force.failed()
+                        && force.endedAt().isYoungerThan(Outcomes.MAX_AGE, world.now())
+                        && world.docker().leaderSeenAt().isBefore(force.endedAt()))
+                .map(ActionHistory.Entry::message);
+    }
+
+    /** A recovery passes over the RESTART phase if Holdfast cannot restart Docker, although the restart is still needed. */
+    private static boolean isRestartLeftToOperator(Recovery recovery) {
+        return recovery.phase().isAfter(Phase.RESTART)
                 && recovery.hasInspectedDaemon()
-                && (world.hasLeader() || recovery.hasLeftNodeStopped())
+                && (recovery.world().hasLeader() || recovery.hasLeftNodeStopped())
                 && recovery.needsRestart();
-        if (isRestartLeftOver) {
-            Optional<String> blocker = recovery.findRestartBlocker().map(Plan::explanation);
-            return Optional.of(afterForce(Phase.RESTART, State.BLOCKED, blocker, recovery));
-        }
-        return findFailingStep(recovery)
-                .or(() -> findStall(recovery, recoverPlan))
-                .map(obstacle -> afterForce(visiblePhase(recovery), State.BLOCKED, Optional.of(obstacle), recovery));
     }
 
     /** Describes the latest failure, if the steps have been failing without a break for the {@link #REPORT_FAILURE_AFTER}. */
@@ -137,31 +150,36 @@ public record RecoveryProgress(Phase phase, State state, Optional<String> detail
                 .filter(step -> step.wasExecuted() && Recovery.STEP_ACTIONS.contains(step.action()))
                 .takeWhile(ActionHistory.Entry::failed)
                 .toList();
-        if (recovery.phase() == Phase.DONE
-                || failures.isEmpty()
-                || failures.getLast()
-                        .endedAt()
-                        .isYoungerThan(REPORT_FAILURE_AFTER, recovery.world().now())) {
+        if (recovery.phase() == Phase.DONE || failures.isEmpty()) {
             return Optional.empty();
         }
         ActionHistory.Entry latest = failures.getFirst();
+        ActionHistory.Entry earliest = failures.getLast();
+        if (earliest.endedAt()
+                .isYoungerThan(REPORT_FAILURE_AFTER, recovery.world().now())) {
+            return Optional.empty();
+        }
         return Optional.of("the " + latest.action().label() + " step failed: " + latest.message());
     }
 
-    /** Describes the stall, if nothing has happened for the {@link #STALL_TIME} although the recovery is unfinished. */
-    private static Optional<String> findStall(Recovery recovery, Plan recoverPlan) {
+    /**
+     * Returns whether nothing has happened for the {@link #STALL_TIME}. A new state of Docker, for example after an
+     * operator has restarted it, counts as progress too.
+     */
+    private static boolean isQuiet(Recovery recovery) {
         World world = recovery.world();
-        // A new state of Docker, for example after an operator has restarted it, counts as progress too.
-        boolean isQuiet = recovery.lastProgress().hasReachedAge(STALL_TIME, world.now())
+        return recovery.lastProgress().hasReachedAge(STALL_TIME, world.now())
                 && world.docker().lastPoll().stream()
                         .anyMatch(poll -> poll.unchangedSince().hasReachedAge(STALL_TIME, world.now()));
-        if (!isQuiet || !shouldBeProceeding(recovery)) {
-            return Optional.empty();
+    }
+
+    private static String describeStall(Recovery recovery, Plan recoverPlan) {
+        String stall = "there has been no progress for " + STALL_TIME.toMinutes() + " minutes";
+        Optional<String> wait = explainWait(recoverPlan);
+        if (wait.isPresent()) {
+            return stall + " (" + wait.get() + ")";
         }
-        String cause = explainWait(recoverPlan)
-                .map(wait -> " (" + wait + ")")
-                .orElse(world.hasLeader() ? "" : ", and Docker reports no leader");
-        return Optional.of("there has been no progress for " + STALL_TIME.toMinutes() + " minutes" + cause);
+        return recovery.world().hasLeader() ? stall : stall + ", and Docker reports no leader";
     }
 
     /** Returns whether the recovery is unfinished, and has no good reason to wait. */
@@ -173,24 +191,6 @@ public record RecoveryProgress(Phase phase, State state, Optional<String> detail
         // only a problem if it leaves this node drained.
         boolean staysDrained = recovery.isDrained() && !recovery.hasTried(Action.ACTIVATE);
         return recovery.phase() != Phase.DONE && (recovery.world().docker().isSoleManager() || staysDrained);
-    }
-
-    private static Optional<RecoveryProgress> whileProceeding(Recovery recovery, Plan holdPlan, Plan recoverPlan) {
-        Phase phase = visiblePhase(recovery);
-        if (!recovery.world().hasLeader()) {
-            String detail = "waiting for Docker to " + (phase == Phase.RESTART ? "start and " : "") + "elect a leader";
-            return Optional.of(afterForce(phase, State.NORMAL, Optional.of(detail), recovery))
-                    .filter(_ -> awaitsLeader(recovery));
-        }
-        if (isComplete(recovery)) {
-            return Optional.of(afterForce(Phase.DONE, State.NORMAL, Optional.empty(), recovery));
-        }
-        if (phase == Phase.DONE) {
-            // No step is due, but the completion cannot be confirmed right now.
-            return Optional.empty();
-        }
-        Plan plan = phase == Phase.HOLD || phase == Phase.ACTIVATE ? holdPlan : recoverPlan;
-        return Optional.of(afterForce(phase, State.NORMAL, explainWait(plan), recovery));
     }
 
     private static boolean isComplete(Recovery recovery) {
@@ -227,17 +227,19 @@ public record RecoveryProgress(Phase phase, State state, Optional<String> detail
     }
 
     private static Optional<String> explainWait(Plan plan) {
-        return Optional.of(plan.explanation()).filter(_ -> plan instanceof Plan.Wait || plan instanceof Plan.Refuse);
+        boolean isWaiting = plan instanceof Plan.Wait || plan instanceof Plan.Refuse;
+        return isWaiting ? Optional.of(plan.explanation()) : Optional.empty();
     }
 
-    private static RecoveryProgress upToForce(Phase phase, State state, Optional<String> detail) {
-        return new RecoveryProgress(phase, state, detail, List.of());
+    private static Optional<RecoveryProgress> upToForce(Phase phase, State state, Optional<String> detail) {
+        return Optional.of(new RecoveryProgress(phase, state, detail, List.of()));
     }
 
-    private static RecoveryProgress afterForce(Phase phase, State state, Optional<String> detail, Recovery recovery) {
+    private static Optional<RecoveryProgress> reached(
+            Phase phase, State state, Optional<String> detail, Recovery recovery) {
         List<Phase> skipped = Stream.of(Phase.values())
                 .filter(earlier -> phase.isAfter(earlier) && recovery.hasSkipped(earlier))
                 .toList();
-        return new RecoveryProgress(phase, state, detail, skipped);
+        return Optional.of(new RecoveryProgress(phase, state, detail, skipped));
     }
 }

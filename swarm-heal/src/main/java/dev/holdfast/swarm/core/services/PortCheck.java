@@ -20,17 +20,13 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
- * One published port of a service, on one node that should serve it. {@link #checkAll} evaluates all such ports, based
- * on the {@link Measurements}.
+ * One published port of a service, on one node that should serve it. It is evaluated from the
+ * {@link Measurements}, and {@link ServicePortChecks} weighs the ports of a service against each other.
  *
  * <p>The <em>ingress</em> routing mesh serves a port on every node, whereas a host-mode port is open only on the nodes
  * that run a task. A {@link PortFailures} is one series of failed probes of a port.
@@ -67,83 +63,40 @@ public record PortCheck(String service, PublishedPort port, SwarmNode node, Endp
             if (!node.isReady() || node.hostAddress().isEmpty()) {
                 continue;
             }
-            Optional<String> clientAddress = Measurements.agentOn(node.id(), world)
+            String swarmAddress = node.hostAddress().get();
+            String clientAddress = Measurements.agentOn(node.id(), world)
                     .map(reports::get)
-                    .flatMap(report -> report.hostAddresses().findFirst());
+                    .flatMap(report -> report.hostAddresses().findFirst())
+                    .orElse(swarmAddress);
             for (SwarmService service : workload.services()) {
                 for (PublishedPort port : service.ports()) {
-                    String address = clientAddress
-                            .filter(_ -> world.addressTracking().comparedPorts().contains(port.port()))
-                            .orElse(node.hostAddress().get());
-                    tasksOf.apply(service).stream()
+                    Optional<Instant> newestStart = tasksOf.apply(service).stream()
                             .filter(task -> port.ingress() || task.isOn(node.id()))
                             .map(SwarmTask::timestamp)
-                            .max(Comparator.naturalOrder())
-                            .ifPresent(start -> checks.add(new PortCheck(
-                                    service.name(), port, node, new Endpoint(address, port.port()), start)));
+                            .max(Comparator.naturalOrder());
+                    if (newestStart.isPresent()) {
+                        boolean influencesVip =
+                                world.addressTracking().comparedPorts().contains(port.port());
+                        Endpoint endpoint = new Endpoint(influencesVip ? clientAddress : swarmAddress, port.port());
+                        checks.add(new PortCheck(service.name(), port, node, endpoint, newestStart.get()));
+                    }
                 }
             }
         }
         return checks;
     }
 
-    static List<CheckResult> checkAll(World world, SwarmSnapshot snapshot, Workload workload) {
-        return listAll(world, snapshot, workload).stream()
-                .collect(Collectors.groupingBy(PortCheck::service, LinkedHashMap::new, Collectors.toList()))
-                .values()
-                .stream()
-                .flatMap(ofService -> checkService(ofService, world))
-                .toList();
+    boolean answers(World world) {
+        PortOutcome outcome = world.measurements().ports().get(endpoint);
+        return outcome != null && outcome.answers();
     }
 
-    /**
-     * Checks all ports of one service. A port that refuses connections on every node is reported as unused rather than
-     * failed if the service works on another port, because stack files often publish a port that the program does not
-     * use yet, such as 443.
-     */
-    private static Stream<CheckResult> checkService(List<PortCheck> checks, World world) {
-        Set<PublishedPort> inUse = checks.stream()
-                .filter(check -> check.canBeProbed()
-                        && check.outcome(world).filter(PortOutcome::answers).isPresent())
-                .map(PortCheck::port)
-                .collect(Collectors.toSet());
-        // UDP ports cannot be probed, so a service that has one may be working.
-        boolean mayServe = !inUse.isEmpty() || checks.stream().anyMatch(check -> !check.isTcp());
-        // A port that used to work and now fails on every node is broken, not unused.
-        Map<PublishedPort, Boolean> diedEverywhere = checks.stream()
-                .collect(Collectors.toMap(PortCheck::port, check -> check.hasDied(world), Boolean::logicalAnd));
-        boolean mayAnswerSoon =
-                checks.stream().anyMatch(check -> check.evaluate(world).state() == State.NOT_KNOWN_YET);
-        return checks.stream().map(check -> {
-            boolean unused = check.canBeProbed()
-                    && !inUse.contains(check.port())
-                    && !diedEverywhere.getOrDefault(check.port(), false)
-                    && check.keepsRefusing(world);
-            if (unused && mayServe) {
-                return CheckResult.ofService(
-                        Kind.UNUSED_PORT,
-                        check.service(),
-                        true,
-                        "port " + check.port().port()
-                                + (inUse.isEmpty()
-                                        ? " refuses TCP connections, and UDP is not tested"
-                                        : " refuses connections, while another port answers"));
-            }
-            // Postpone the verdict while another port may still come up, which would make this one merely unused.
-            return unused && mayAnswerSoon ? check.unsteady() : check.evaluate(world);
-        });
-    }
-
-    private Optional<PortOutcome> outcome(World world) {
-        return Optional.ofNullable(world.measurements().ports().get(endpoint));
-    }
-
-    private boolean isTcp() {
+    boolean isTcp() {
         return port.protocol().equals("tcp");
     }
 
     /** Returns whether the port is failing although it has worked since the current tasks started. */
-    private boolean hasDied(World world) {
+    boolean hasDied(World world) {
         return world.measurements()
                 .failuresOf(endpoint)
                 .filter(failures -> failures.wasOpen() && !beganWithTaskStart(failures))
@@ -154,7 +107,7 @@ public record PortCheck(String service, PublishedPort port, SwarmNode node, Endp
         return failures.first().wall().isBefore(newestStart.plus(START_MARGIN));
     }
 
-    private boolean keepsRefusing(World world) {
+    boolean keepsRefusing(World world) {
         return world.measurements()
                 .failuresOf(endpoint)
                 .filter(failures -> failures.isDown() && failures.outcome() == PortOutcome.REFUSED)
@@ -163,38 +116,35 @@ public record PortCheck(String service, PublishedPort port, SwarmNode node, Endp
 
     /** Returns whether a probe has reached the service at any of its ports. */
     public static boolean answersAnywhere(String service, World world) {
-        return world
-                .workload()
-                .flatMap(workload -> workload.findService(service).map(workload::only))
-                .stream()
-                .flatMap(workload -> listAll(world, world.docker().snapshot().orElseThrow(), workload).stream())
-                .anyMatch(check ->
-                        check.outcome(world).filter(PortOutcome::answers).isPresent());
+        Optional<Workload> ofService =
+                world.workload().flatMap(all -> all.findService(service).map(all::only));
+        if (ofService.isEmpty()) {
+            return false;
+        }
+        return listAll(world, world.docker().snapshot().orElseThrow(), ofService.get()).stream()
+                .anyMatch(check -> check.answers(world));
     }
 
     public boolean canBeProbed() {
-        return resultIfSkipped().isEmpty();
+        return isTcp() && !isIngressOverIpv6();
     }
 
-    private Optional<CheckResult> resultIfSkipped() {
+    private boolean isIngressOverIpv6() {
+        return port.ingress() && endpoint.host().contains(":");
+    }
+
+    /** Evaluates this port without regard to the service's other ports. */
+    CheckResult evaluate(World world) {
         if (!isTcp()) {
-            return Optional.of(CheckResult.notChecked(
+            return CheckResult.notChecked(
                     Kind.PORT,
                     "port " + port.port() + "/" + port.protocol() + " of " + service
-                            + ", because only TCP ports can be probed"));
+                            + ", because only TCP ports can be probed");
         }
-        if (port.ingress() && endpoint.host().contains(":")) {
-            return Optional.of(CheckResult.notChecked(Kind.PORT, name() + ", because the ingress mesh has no IPv6"));
+        if (isIngressOverIpv6()) {
+            return CheckResult.notChecked(Kind.PORT, name() + ", because the ingress mesh has no IPv6");
         }
-        return Optional.empty();
-    }
-
-    private CheckResult evaluate(World world) {
-        if (!canBeProbed()) {
-            return resultIfSkipped().orElseThrow();
-        }
-        PortOutcome outcome = outcome(world).orElse(null);
-        PortFailures failures = world.measurements().failuresOf(endpoint).orElse(null);
+        PortOutcome outcome = world.measurements().ports().get(endpoint);
         if (outcome == null) {
             return new CheckResult(
                     Kind.PORT,
@@ -206,29 +156,40 @@ public record PortCheck(String service, PublishedPort port, SwarmNode node, Endp
         if (outcome == PortOutcome.PLACEHOLDER) {
             return result(Kind.RULES, State.FAILED, "accepts connections, but forwards none");
         }
+        PortFailures failures = world.measurements().failuresOf(endpoint).orElse(null);
         if (failures == null || (outcome.answers() && !failures.isFrequent(world.now()) && !failures.isLossy())) {
             return result(Kind.PORT, State.GOOD, "accepts connections");
         }
-        // A program that is still starting refuses connections. If they time out instead, the packets are being
-        // dropped, which the startup does not explain.
         boolean packetsDropped = failures.isDown() && outcome == PortOutcome.SILENT;
-        Duration grace = beganWithTaskStart(failures) && !packetsDropped ? START_TIMEOUT : PortFailures.DOWN_AFTER;
-        Timestamp nodesChanged =
-                world.transientState().stableSince().readyNodes().unchangedSince();
-        boolean startupIsOver = newestStart.until(world.now().wall()).abs().compareTo(grace) >= 0
-                || (port.ingress() && failures.first().hasReachedAge(MAX_START_FAILURES, world.now()));
-        // Failures are expected while a task starts, and until Swarm has reacted to a node that came or went.
-        boolean settled = startupIsOver && nodesChanged.hasReachedAge(PortFailures.DOWN_AFTER, world.now());
-        if (!settled || !(failures.isDown() || failures.isLossy())) {
+        if (mayBeStarting(failures, packetsDropped, world.now()) || haveNodesJustChanged(world)) {
             return unsteady();
         }
         if (packetsDropped) {
             return result(Kind.FORWARDING, State.FAILED, "does not answer");
         }
-        return result(Kind.PORT, State.FAILED, failures.isDown() ? "refuses connections" : "fails many connections");
+        if (failures.isDown()) {
+            return result(Kind.PORT, State.FAILED, "refuses connections");
+        }
+        return failures.isLossy() ? result(Kind.PORT, State.FAILED, "fails many connections") : unsteady();
     }
 
-    private CheckResult unsteady() {
+    /** Returns whether the start of the newest task can still explain the failures. */
+    private boolean mayBeStarting(PortFailures failures, boolean packetsDropped, Timestamp now) {
+        if (port.ingress() && failures.first().hasReachedAge(MAX_START_FAILURES, now)) {
+            return false;
+        }
+        // A program that is still starting refuses connections, but does not drop packets.
+        Duration grace = beganWithTaskStart(failures) && !packetsDropped ? START_TIMEOUT : PortFailures.DOWN_AFTER;
+        return newestStart.until(now.wall()).abs().compareTo(grace) < 0;
+    }
+
+    /** Failures are expected until Swarm has reacted to a node that came or went. */
+    private static boolean haveNodesJustChanged(World world) {
+        Timestamp changedAt = world.transientState().stableSince().readyNodes().unchangedSince();
+        return !changedAt.hasReachedAge(PortFailures.DOWN_AFTER, world.now());
+    }
+
+    CheckResult unsteady() {
         return result(Kind.PORT, State.NOT_KNOWN_YET, "does not answer reliably yet");
     }
 

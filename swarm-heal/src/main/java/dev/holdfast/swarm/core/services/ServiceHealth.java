@@ -146,7 +146,7 @@ public record ServiceHealth(
                 .filter(check -> check.concernsTaskCount() && check.state() == State.FAILED)
                 .flatMap(check -> check.service().stream())
                 .collect(Collectors.toSet());
-        PortCheck.checkAll(world, snapshot, workload).stream()
+        ServicePortChecks.checkAll(world, snapshot, workload).stream()
                 .filter(check -> check.state() != State.NOT_KNOWN_YET
                         || check.service().filter(failing::contains).isEmpty())
                 .forEach(checks::add);

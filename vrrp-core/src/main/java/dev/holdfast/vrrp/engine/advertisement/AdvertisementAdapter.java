@@ -27,19 +27,16 @@ public final class AdvertisementAdapter {
     private final AdvertisementServices services;
     private final VirtualRouter router;
     private final AdvertisementPublisher publisher;
+    private final AdvertisementAuthenticator authenticator;
     private final Consumer<String> errors;
     private final LastAdvertisement last;
-    private final RejectCounter rejections = new RejectCounter();
-    private final RejectedSenders rejectedSenders = new RejectedSenders();
+    private final RejectedPackets rejected;
     private InstanceSpec spec;
     private AdvertisementFilter filter;
     private boolean addressesAgree = true;
 
     /** When different VIPs may be reported again. The initial value is halved so that a subtraction cannot overflow. */
     private long addressesQuietUntil = Long.MIN_VALUE / 2;
-
-    private @Nullable ClockDifference clockDifference;
-    private long clockDifferenceAtNanos;
 
     /** @param errors receives a message when another router advertises different VIPs */
     public AdvertisementAdapter(
@@ -55,6 +52,8 @@ public final class AdvertisementAdapter {
         this.errors = errors;
         this.filter = new AdvertisementFilter(spec);
         this.last = new LastAdvertisement(spec.family());
+        this.rejected = new RejectedPackets(services.listener());
+        this.authenticator = publisher.authenticator();
     }
 
     /** Applies a new spec for the same virtual router. */
@@ -70,33 +69,55 @@ public final class AdvertisementAdapter {
      * @return why the packet was rejected, or null if it was not
      */
     public @Nullable RejectReason receive(long now, ReceivedDatagram datagram) {
-        long high = datagram.sourceHigh();
-        long low = datagram.sourceLow();
-        boolean knownSender = last.isFrom(high, low);
-        RejectReason rejection = filter.read(datagram, knownSender, services.network(), publisher.signer());
+        boolean knownSender = last.isFrom(datagram.sourceHigh(), datagram.sourceLow());
+        RejectReason rejection = filter.read(datagram, knownSender, services.network(), authenticator);
         if (rejection == RejectReason.OWN_ADDRESS && publisher.isReflection(datagram)) {
             return null;
         }
         if (rejection != null) {
-            // A unicast instance ignores multicast packets from hosts that are not its peers.
-            if (!filter.isUnexpectedMulticast(datagram) || filter.isPeer(spec.family(), high, low)) {
-                reject(now, rejection, high, low, datagram.hopLimit());
+            if (!isUnrelatedMulticast(datagram)) {
+                reject(now, rejection, datagram);
             }
-        } else if (publisher.signer().isAdvertisement()) {
-            AdvertisementReader advertisement = filter.advertisement();
-            last.remember(now, high, low, advertisement.priority());
-            publisher.pauseChallenges(now);
-            if (filter.comparesAddresses(knownSender)) {
-                compareAddresses(now, advertisement);
-            }
-            router.setCanSend(!publisher.isSendingBroken());
-            router.advertisementReceived(
-                    now, advertisement.priority(), spec.family(), high, low, advertisement.intervalNanos());
+            return rejection;
+        }
+        if (authenticator.wasAdvertisement()) {
+            accept(now, datagram, knownSender);
         } else {
             // The packet is an HMAC challenge, or a response to another host.
             publisher.respond();
         }
-        return rejection;
+        return null;
+    }
+
+    /** A unicast instance ignores multicast packets from hosts that are not its peers. */
+    private boolean isUnrelatedMulticast(ReceivedDatagram datagram) {
+        return filter.isUnexpectedMulticast(datagram)
+                && !filter.isPeer(spec.family(), datagram.sourceHigh(), datagram.sourceLow());
+    }
+
+    private void accept(long now, ReceivedDatagram datagram, boolean knownSender) {
+        AdvertisementReader advertisement = filter.advertisement();
+        long high = datagram.sourceHigh();
+        long low = datagram.sourceLow();
+        last.remember(now, high, low, advertisement.priority());
+        publisher.pauseChallenges(now);
+        if (filter.comparesAddresses(knownSender)) {
+            reportDifferentAddresses(now, advertisement);
+        }
+        router.setCanSend(!publisher.isSendingBroken());
+        router.advertisementReceived(
+                now, advertisement.priority(), spec.family(), high, low, advertisement.intervalNanos());
+    }
+
+    private void reject(long now, RejectReason reason, ReceivedDatagram datagram) {
+        if (reason == RejectReason.HMAC_STALE) {
+            rejected.recordClockDifference(now, authenticator.secondsAhead(), datagram, spec.family());
+        }
+        if (reason == RejectReason.HMAC_STALE || reason == RejectReason.HMAC_REPLAY) {
+            // The signature is valid, so the sender gets the chance to prove that its packets are current.
+            publisher.challenge(now);
+        }
+        rejected.record(now, reason, datagram, spec);
     }
 
     /** See {@link AdvertisementReceiver#isAddressee}. */
@@ -127,60 +148,25 @@ public final class AdvertisementAdapter {
 
     /** Returns the number of rejected packets, by reason. */
     public Map<RejectReason, Long> rejections() {
-        return rejections.counts();
+        return rejected.counts();
     }
 
     /** Returns the senders whose packets were rejected within the last Master_Down_Interval. */
     public List<RejectedSender> rejectedSenders(long now) {
-        return rejectedSenders.within(router.masterDownNanos(), now, spec.family());
+        return rejected.sendersWithin(router.masterDownNanos(), now, spec.family());
     }
 
     /** Returns the clock difference that caused a rejection within the last Master_Down_Interval, if any. */
     public Optional<ClockDifference> clockDifference(long now) {
-        return Optional.ofNullable(now - clockDifferenceAtNanos <= router.masterDownNanos() ? clockDifference : null);
+        return rejected.clockDifferenceWithin(router.masterDownNanos(), now);
     }
 
     /** Returns the last sender of a valid signature. */
     public Optional<IpAddress> lastSigner() {
-        return publisher.signer().lastSigner();
+        return authenticator.lastSigner();
     }
 
-    /** Counts a rejected packet, and reports it subject to a rate limit. */
-    private void reject(long now, RejectReason rejection, long high, long low, int ttl) {
-        if (rejection == RejectReason.HMAC_STALE) {
-            recordClockDifference(now, high, low);
-        }
-        if (rejection == RejectReason.HMAC_STALE || rejection == RejectReason.HMAC_REPLAY) {
-            publisher.challenge(now);
-        }
-        rejectedSenders.remember(now, rejection, high, low);
-        if (rejections.count(rejection, now)) {
-            String from = "from " + new IpAddress(spec.family(), high, low);
-            String detail = switch (rejection) {
-                case TTL -> from + ", TTL " + ttl;
-                case FOREIGN_ROUTER ->
-                    from + ", which lists none of this instance's VIPs; give each virtual router a unique ID";
-                case HMAC_STALE -> String.valueOf(clockDifference);
-                default -> from;
-            };
-            services.listener().rejected(spec.name(), rejection, detail);
-        }
-    }
-
-    private void recordClockDifference(long now, long high, long low) {
-        ClockDifference previous = clockDifference;
-        int seconds = publisher.signer().secondsAhead();
-        // Reuse an unchanged record, so that a flood allocates no memory.
-        if (previous == null
-                || previous.secondsAhead() != seconds
-                || previous.host().high() != high
-                || previous.host().low() != low) {
-            clockDifference = new ClockDifference(new IpAddress(spec.family(), high, low), seconds);
-        }
-        clockDifferenceAtNanos = now;
-    }
-
-    private void compareAddresses(long now, AdvertisementReader advertisement) {
+    private void reportDifferentAddresses(long now, AdvertisementReader advertisement) {
         boolean agreedBefore = addressesAgree;
         addressesAgree = filter.addressesAgree(advertisement);
         // Two alternating lists, as after a forged advertisement, must not fill the log.

@@ -14,46 +14,54 @@ import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Signs and verifies an instance's advertisements if HMAC authentication is configured. It is kept across reloads,
- * because the sequence numbers must keep increasing.
+ * The HMAC authentication of one instance, which a reload may turn on, change or turn off. This object outlives
+ * reloads, because the sequence numbers must keep increasing.
+ *
+ * <p>Without HMAC, every message is valid and is an advertisement. With it, a message can also be a <em>challenge</em>,
+ * which asks a sender to prove that its packets are current, or the <em>response</em> to one.
  */
 public final class AdvertisementAuthenticator {
-    private @Nullable HmacAuthentication hmac;
     private final IpFamily family;
+
+    /** Null while HMAC is turned off. */
+    private @Nullable HmacAuthentication hmac;
+
     private List<HmacKey> keys = List.of();
-    private boolean hasSigner;
-    private long signerHigh;
-    private long signerLow;
     private long nextChallenge = ThreadLocalRandom.current().nextLong();
 
-    /** Starts with the HMAC settings of a spec. */
+    // The value of lastSigner(), as primitives so that verifying allocates no memory.
+    private boolean hasLastSigner;
+    private long lastSignerHigh;
+    private long lastSignerLow;
+
     public AdvertisementAuthenticator(InstanceSpec spec) {
         family = spec.family();
         configure(spec);
     }
 
-    /** Applies new HMAC settings and keeps the sequences. */
+    /** Applies the HMAC settings of a spec. */
     public void configure(InstanceSpec spec) {
-        HmacSettings settings = spec.hmac().orElse(null);
-        List<HmacKey> next = settings == null ? List.of() : settings.keys();
-        if (!next.equals(keys)) {
-            hasSigner = false;
-        }
-        keys = next;
-        if (settings == null) {
+        if (spec.hmac().isEmpty()) {
             hmac = null;
-        } else if (hmac == null) {
-            hmac = new HmacAuthentication(settings, spec.family(), spec.version(), spec.virtualRouterId());
-        } else {
-            hmac = hmac.with(settings, spec.version());
+            useKeys(List.of());
+            return;
+        }
+        HmacSettings settings = spec.hmac().get();
+        useKeys(settings.keys());
+        hmac = hmac == null
+                ? new HmacAuthentication(settings, spec.family(), spec.version(), spec.virtualRouterId())
+                : hmac.with(settings, spec.version());
+    }
+
+    private void useKeys(List<HmacKey> newKeys) {
+        if (!newKeys.equals(keys)) {
+            keys = newKeys;
+            // A signature with an old key does not show that its sender has a new one.
+            hasLastSigner = false;
         }
     }
 
-    /** Returns the HMAC implementation, or null if none is configured. */
-    @Nullable
-    HmacAuthentication hmac() {
-        return hmac;
-    }
+    // Receiving
 
     /** Returns whether an HMAC trailer is allowed. If not, a signed packet is rejected for its length. */
     boolean acceptsTrailers() {
@@ -62,47 +70,54 @@ public final class AdvertisementAuthenticator {
 
     /** Verifies the reader's current message, and returns why it must be rejected, or null if it is valid. */
     @Nullable
-    RejectReason verify(AdvertisementReader advertisement, long sourceHigh, long sourceLow) {
+    RejectReason verify(AdvertisementReader message, long sourceHigh, long sourceLow) {
         if (hmac == null) {
             return null;
         }
         long epochSeconds = Math.floorDiv(System.currentTimeMillis(), 1000L);
-        RejectReason rejection = hmac.verify(advertisement, sourceHigh, sourceLow, epochSeconds);
-        if (rejection == null && advertisement.hasTrailer()) {
-            hasSigner = true;
-            signerHigh = sourceHigh;
-            signerLow = sourceLow;
+        RejectReason rejection = hmac.verify(message, sourceHigh, sourceLow, epochSeconds);
+        if (rejection == null && message.hasTrailer()) {
+            hasLastSigner = true;
+            lastSignerHigh = sourceHigh;
+            lastSignerLow = sourceLow;
         }
         return rejection;
     }
 
-    /** Returns the last sender of a valid signature since the keys were changed. */
-    Optional<IpAddress> lastSigner() {
-        return hasSigner ? Optional.of(new IpAddress(family, signerHigh, signerLow)) : Optional.empty();
-    }
-
-    /** Returns whether the message just verified is an advertisement, not a challenge or an answer to another host. */
-    public boolean isAdvertisement() {
+    /** Returns whether the last verified message was an advertisement, not a challenge or a response to another host. */
+    boolean wasAdvertisement() {
         return hmac == null || hmac.messageKind() == HmacAuthentication.MessageKind.ADVERTISEMENT;
     }
 
-    /** Turns the next message into a challenge, or returns false if signing is off. */
-    public boolean challenge() {
+    /** Returns how far the sender's clock is ahead (or, if negative, behind) after an HMAC_STALE rejection. */
+    int secondsAhead() {
+        return hmac == null ? 0 : hmac.secondsAhead();
+    }
+
+    /** Returns the last sender of a valid signature since the keys were changed. */
+    Optional<IpAddress> lastSigner() {
+        return hasLastSigner ? Optional.of(new IpAddress(family, lastSignerHigh, lastSignerLow)) : Optional.empty();
+    }
+
+    // Sending
+
+    /** Returns what signs the outgoing messages, or null while HMAC is turned off. */
+    @Nullable
+    HmacAuthentication hmac() {
+        return hmac;
+    }
+
+    /** Turns the next outgoing message into a challenge, or returns false if this instance does not sign. */
+    boolean prepareChallenge() {
         return hmac != null && hmac.challenge(nextChallenge++);
     }
 
-    /** Returns whether a challenge was sent since the last advertisement. */
-    public boolean hasChallengedSinceLastAdvertisement() {
-        return hmac != null && hmac.hasChallengedSinceLastAdvertisement();
-    }
-
-    /** Turns the next message into the response to the last challenge, or returns false if none should be sent. */
-    public boolean respond() {
+    /** Turns the next outgoing message into the response to the last challenge, or returns false if none is due. */
+    boolean prepareResponse() {
         return hmac != null && hmac.respond();
     }
 
-    /** Returns how far the sender's clock is ahead (or, if negative, behind) after an HMAC_STALE rejection. */
-    public int secondsAhead() {
-        return hmac == null ? 0 : hmac.secondsAhead();
+    boolean hasChallengedSinceLastAdvertisement() {
+        return hmac != null && hmac.hasChallengedSinceLastAdvertisement();
     }
 }

@@ -58,7 +58,10 @@ public final class AdvertisementFilter {
      * @return why the packet was rejected, or null if it is valid and available from {@link #advertisement}
      */
     public @Nullable RejectReason read(
-            ReceivedDatagram datagram, boolean knownSender, HostNetwork network, AdvertisementAuthenticator signer) {
+            ReceivedDatagram datagram,
+            boolean knownSender,
+            HostNetwork network,
+            AdvertisementAuthenticator authenticator) {
         long sourceHigh = datagram.sourceHigh();
         long sourceLow = datagram.sourceLow();
         long destinationHigh = datagram.destinationHigh();
@@ -76,7 +79,7 @@ public final class AdvertisementFilter {
                     sourceLow,
                     destinationHigh,
                     destinationLow,
-                    signer.acceptsTrailers());
+                    authenticator.acceptsTrailers());
         }
         if (rejection == null) {
             rejection = check(reader, ownFamily, sourceHigh, sourceLow, knownSender);
@@ -86,7 +89,7 @@ public final class AdvertisementFilter {
             rejection = RejectReason.FOREIGN_ROUTER;
         }
         // The signature comes last, because it is the most expensive check, and it updates the sequence numbers.
-        return rejection == null ? signer.verify(reader, sourceHigh, sourceLow) : rejection;
+        return rejection == null ? authenticator.verify(reader, sourceHigh, sourceLow) : rejection;
     }
 
     /** Returns whether a packet was sent by multicast although this instance uses unicast. */

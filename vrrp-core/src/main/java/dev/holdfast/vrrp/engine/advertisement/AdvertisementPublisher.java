@@ -33,7 +33,7 @@ public final class AdvertisementPublisher {
     private final AdvertisementDispatcher dispatcher;
     private final SendingInterface link;
     private final VirtualRouter router;
-    private final AdvertisementAuthenticator signer;
+    private final AdvertisementAuthenticator authenticator;
     private final Consumer<String> errors;
     private InstanceSpec spec;
     private long nextChallengeAtNanos = Long.MIN_VALUE;
@@ -65,18 +65,18 @@ public final class AdvertisementPublisher {
         this.router = router;
         this.spec = spec;
         this.errors = errors;
-        this.signer = new AdvertisementAuthenticator(spec);
+        this.authenticator = new AdvertisementAuthenticator(spec);
     }
 
     /** Applies a new spec for the same virtual router. */
     public void configure(InstanceSpec next) {
         spec = next;
-        signer.configure(next);
+        authenticator.configure(next);
         forget();
     }
 
-    AdvertisementAuthenticator signer() {
-        return signer;
+    AdvertisementAuthenticator authenticator() {
+        return authenticator;
     }
 
     /** Encodes the advertisement and the resignation in advance, so that a failover does not wait for that. */
@@ -129,7 +129,7 @@ public final class AdvertisementPublisher {
             return;
         }
         pauseChallenges(now);
-        if (signer.challenge()) {
+        if (authenticator.prepareChallenge()) {
             // Never send this from the virtual MAC, because the switch would then forward the VIP's traffic here.
             transmit(socket, source, socket.ifindex(), router.effectivePriority());
         }
@@ -142,8 +142,8 @@ public final class AdvertisementPublisher {
     void respond() {
         boolean resigned = router.isHandingOver();
         if (router.state() == VrrpState.MASTER
-                && !(resigned && signer.hasChallengedSinceLastAdvertisement())
-                && signer.respond()) {
+                && !(resigned && authenticator.hasChallengedSinceLastAdvertisement())
+                && authenticator.prepareResponse()) {
             send(resigned ? RESIGNATION_PRIORITY : router.effectivePriority());
         }
     }
@@ -245,7 +245,7 @@ public final class AdvertisementPublisher {
                         /* pseudoHeader= */ !spec.v3ChecksumAsV2(),
                         unicast.oldChecksum());
         };
-        return new AdvertisementFrames(spec.advertisement(priority), addressing, signer.hmac());
+        return new AdvertisementFrames(spec.advertisement(priority), addressing, authenticator.hmac());
     }
 
     /** Discards the encoded advertisements, because their content or source address has changed. */
