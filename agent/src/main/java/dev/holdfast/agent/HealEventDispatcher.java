@@ -1,5 +1,9 @@
 package dev.holdfast.agent;
 
+import dev.holdfast.swarm.loop.Reconciler;
+import org.slf4j.LoggerFactory;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.agent.cluster.AddressFollower;
 import dev.holdfast.agent.cluster.PeerChannelWiring;
 import dev.holdfast.agent.cluster.heal.CurrentReconciler;
@@ -56,5 +60,14 @@ record HealEventDispatcher(
                     round.world().persistentState().everInSwarm(),
                     DifferentSwarm.shouldYieldVips(round.world()));
         }
+    }
+
+    /** The reconciler logs its own plans, and the status reads them from the latest round. */
+    @Override
+    public void onPlanChanged(Rules rule, Plan plan) {}
+
+    @Override
+    public void onInternalError(RuntimeException error) {
+        LoggerFactory.getLogger(Reconciler.class).error("Swarm: a reconciliation step failed", error);
     }
 }

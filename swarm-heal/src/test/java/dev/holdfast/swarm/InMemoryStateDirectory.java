@@ -73,4 +73,24 @@ public final class InMemoryStateDirectory implements StateDirectory {
             files.put(to, file);
         }
     }
+
+    @Override
+    public byte[] readTail(String name) {
+        return read(name).orElse(new byte[0]);
+    }
+
+    @Override
+    public boolean reserveSpace(String name) {
+        return true;
+    }
+
+    @Override
+    public void writeUsingReserve(int bytes, Write write) throws IOException {
+        write.run();
+    }
+
+    @Override
+    public String pathOf(String name) {
+        return name;
+    }
 }

@@ -23,9 +23,10 @@ interface Terminal {
         }
 
         @Override
-        public Optional<String> ask(String question) {
-            return Optional.empty();
-        }
+        public Optional<String> ask(String question) { return Optional.empty(); }
+
+@Override
+public Optional<String> askSecret(String question) { return Optional.empty(); }
 
         @Override
         public boolean sleep(Duration duration) {
@@ -43,9 +44,7 @@ interface Terminal {
     Optional<String> ask(String question);
 
     /** Like {@link #ask}, but does not show what is typed. */
-    default Optional<String> askSecret(String question) {
-        return ask(question);
-    }
+    Optional<String> askSecret(String question);
 
     /** Asks a yes/no question. Without a terminal, or at the end of input, the answer is no. */
     default boolean confirm(String question, boolean defaultAnswer) {

@@ -63,7 +63,7 @@ public final class PeerChannelWiring implements AutoCloseable {
                 new PeerRequestRouter(
                         this::localReport,
                         () -> SwarmAddresses.managerEndpoints(reconciler.world()),
-                        new TcpManagerProbe(),
+                        new TcpManagerProbe()::isPortOpen,
                         this::handleRequest),
                 this::localReport,
                 LocalAddresses.ofThisHost()::current,

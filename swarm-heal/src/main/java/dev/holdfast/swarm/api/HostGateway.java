@@ -39,14 +39,10 @@ public interface HostGateway {
      *
      * @param inMesh true for a port of the ingress routing mesh, and false for a port that is published in host mode
      */
-    default boolean endsAtPlaceholder(Endpoint local, boolean inMesh) {
-        return false;
-    }
+    boolean endsAtPlaceholder(Endpoint local, boolean inMesh);
 
     /** Tests the overlay network by exchanging packets with another agent at its node's Swarm address. */
-    default OverlayOutcome probeOverlay(String agent, String address) {
-        return OverlayOutcome.UNTESTED;
-    }
+    OverlayOutcome probeOverlay(String agent, String address);
 
     /** Returns the names of the network interfaces that are down, by interface index. */
     Map<Integer, String> listDownLinks();
@@ -76,13 +72,13 @@ public interface HostGateway {
     /** A separate process that pins services and pauses absent nodes if the agent dies while it forces a new cluster. */
     interface Watchdog extends AutoCloseable {
         /** Waits until the process is ready. Throws if it fails to start or takes over a minute. */
-        default void awaitReady() throws IOException {}
+        void awaitReady() throws IOException;
 
         /** Hands the pins to the process, immediately before the agent forces. Throws if the process has exited. */
         void arm(List<Operation.ServicePin> pins);
 
         /** Stops the process unless it is armed. An armed process exits by itself. */
         @Override
-        default void close() {}
+        void close();
     }
 }

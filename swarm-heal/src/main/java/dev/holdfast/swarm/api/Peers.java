@@ -13,13 +13,8 @@ public interface Peers {
     /** Returns the known agents and their latest reports, without blocking. */
     KnownPeers hosts();
 
-    /**
-     * Fetches a fresh report from an agent. The result is empty if none arrives in time. The default implementation has
-     * no connections, so its result is always empty.
-     */
-    default Optional<Heartbeat> report(String agent, Duration timeout) {
-        return Optional.empty();
-    }
+    /** Fetches a fresh report from an agent. The result is empty if none arrives in time. */
+    Optional<Heartbeat> report(String agent, Duration timeout);
 
     /**
      * Sends a request to one agent and waits for the reply. This method never throws.

@@ -23,8 +23,7 @@ import java.util.Set;
  * a manager of a Swarm that has one.
  *
  * <p>A method that changes something returns an {@code ApiReply<String>}. Unless the method documents it, the string is
- * only a placeholder ("done"). The default implementations are stubs for test doubles, and {@code DockerServiceGateway}
- * overrides all of them.
+ * only a placeholder ("done"). 
  */
 public interface ServiceGateway {
 
@@ -40,9 +39,7 @@ public interface ServiceGateway {
      *
      * @param proxies the names of containers that are also listed if they have stopped, unless someone stopped them
      */
-    default ApiReply<List<Claimant>> listClaimants(List<String> proxies) {
-        return new ApiReply.Ok<>(List.of());
-    }
+    ApiReply<List<Claimant>> listClaimants(List<String> proxies);
 
     /**
      * Pins a service to one host by adding a placement constraint and the label {@value SwarmService#PIN_LABEL}. A task
@@ -59,9 +56,7 @@ public interface ServiceGateway {
      * @return the shell command with which an operator can delete the volumes later; empty if there are none
      */
     @Mutating
-    default ApiReply<Optional<String>> keepVolumes(String containerId, String owner) {
-        return new ApiReply.NotSent<>();
-    }
+    ApiReply<Optional<String>> keepVolumes(String containerId, String owner);
 
     /** Undoes {@link #pin}. */
     @Mutating
@@ -71,9 +66,7 @@ public interface ServiceGateway {
     ApiReply<List<SwarmTask>> listTasks();
 
     /** Returns false if {@link #listTasks} omits ended tasks because there are too many. */
-    default boolean listsEndedTasks() {
-        return true;
-    }
+    boolean listsEndedTasks();
 
     /** Lists the running task containers on this host, in any Swarm state. */
     ApiReply<List<TaskContainer>> listTaskContainers();
@@ -88,9 +81,7 @@ public interface ServiceGateway {
      * Lists the settings of the overlay networks. A manager requires a leader for this, and a worker lists only the
      * networks that it uses.
      */
-    default ApiReply<List<OverlayNetwork>> listOverlayNetworks() {
-        return new ApiReply.Ok<>(List.of());
-    }
+    ApiReply<List<OverlayNetwork>> listOverlayNetworks();
 
     /**
      * Lists this node's overlay load balancers. Requires a leader.
@@ -107,9 +98,7 @@ public interface ServiceGateway {
     ApiReply<List<StandaloneContainer>> listStandaloneContainers();
 
     /** Lists the {@link SwarmService#dataKey}s of the local data that running standalone containers can write to. */
-    default ApiReply<Set<String>> listStandaloneData() {
-        return new ApiReply.NotSent<>();
-    }
+    ApiReply<Set<String>> listStandaloneData();
 
     /** Identifies the current run of the Docker daemon, and checks whether the daemon could start again. */
     ApiReply<DaemonInfo> inspectDaemon();

@@ -30,19 +30,13 @@ public interface SwarmGateway {
      * Tests, without changing anything, whether a socket proxy or an authorization plugin blocks changes to the Swarm,
      * and so would block {@link #forceNewCluster}. Returns the HTTP status and error message of the rejection, if any.
      */
-    default Optional<String> findSwarmWriteRejection() {
-        return Optional.empty();
-    }
+    Optional<String> findSwarmWriteRejection();
 
     /** Returns Docker's data root directory, or empty until a poll has reported it. */
-    default Optional<String> dataRoot() {
-        return Optional.empty();
-    }
+    Optional<String> dataRoot();
 
     /** Returns the path at which this process finds the Swarm's state in Docker's data root, if it can see it. */
-    default Optional<Path> swarmDirectory() {
-        return Optional.empty();
-    }
+    Optional<Path> swarmDirectory();
 
     /**
      * Reads the position of the last entry in the Raft log on disk. Returns empty if no entry is readable.
@@ -52,14 +46,10 @@ public interface SwarmGateway {
     Optional<LogPosition> readLogEnd(String savedDataRoot);
 
     /** Reads from disk whether the node's key is encrypted, as it is with autolock. Returns empty if it is unreadable. */
-    default Optional<Boolean> isKeyEncrypted() {
-        return Optional.empty();
-    }
+    Optional<Boolean> isKeyEncrypted();
 
     /**
      * Returns whether the last poll reported {@code live-restore}, which prevents Docker from starting a Swarm node.
      */
-    default boolean hasLiveRestore() {
-        return false;
-    }
+    boolean hasLiveRestore();
 }

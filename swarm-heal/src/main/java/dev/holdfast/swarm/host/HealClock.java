@@ -16,33 +16,20 @@ import java.util.function.BooleanSupplier;
 public interface HealClock {
 
     /** Returns the monotonic time in nanoseconds, with an arbitrary origin. */
-    default long nanos() {
-        return System.nanoTime();
-    }
+    long nanos();
 
     /** Identifies the origin of {@link #nanos}, if known. On Linux, all processes share the origin until a reboot. */
-    default Optional<String> bootId() {
-        try {
-            return Optional.of(
-                    Files.readString(Path.of("/proc/sys/kernel/random/boot_id")).strip());
-        } catch (IOException _) {
-            return Optional.empty();
-        }
-    }
+    Optional<String> bootId();
 
     /** Returns the wall-clock time. */
-    default Instant now() {
-        return Instant.now();
-    }
+    Instant now();
 
     /** Returns the current time on both clocks. */
     default Timestamp timestamp() {
         return new Timestamp(nanos(), now());
     }
 
-    default void sleep(long nanos) throws InterruptedException {
-        Thread.sleep(Duration.ofNanos(nanos));
-    }
+    void sleep(long nanos) throws InterruptedException;
 
     /** Sleeps for one second. Returns false if the thread was interrupted. */
     default boolean sleepOneSecond() {
@@ -68,6 +55,6 @@ public interface HealClock {
 
     /** Returns the system's clock. */
     static HealClock system() {
-        return new HealClock() {};
+        return new SystemClock();
     }
 }

@@ -94,9 +94,7 @@ public interface StateDirectory {
     Optional<byte[]> read(String name) throws IOException;
 
     /** Returns the last lines of a log, or all of them if it has an ordinary size. The first one may be incomplete. */
-    default byte[] readTail(String name) throws IOException {
-        return read(name).orElse(new byte[0]);
-    }
+    byte[] readTail(String name) throws IOException;
 
     default boolean exists(String name) {
         try {
@@ -132,14 +130,10 @@ public interface StateDirectory {
      * @return false if the disk is full apart from the reserve
      * @throws IOException if the file could not be written even with the reserve
      */
-    default boolean reserveSpace(String name) throws IOException {
-        return true;
-    }
+    boolean reserveSpace(String name) throws IOException;
 
     /** Runs a write. If it fails, releases about {@code bytes} of the reserve and retries once. */
-    default void writeUsingReserve(int bytes, Write write) throws IOException {
-        write.run();
-    }
+    void writeUsingReserve(int bytes, Write write) throws IOException;
 
     /** Describes an I/O error for operators. */
     static String describeError(IOException e) {
@@ -149,9 +143,7 @@ public interface StateDirectory {
     }
 
     /** Returns the file's location, for messages. */
-    default String pathOf(String name) {
-        return name;
-    }
+    String pathOf(String name);
 
     /**
      * Reads a record that {@link #save} wrote. The result is empty if the file does not exist.

@@ -61,7 +61,16 @@ final class Executor {
     private static final Duration LEADERSHIP_TIMEOUT = Duration.ofSeconds(60);
 
     /** Stands in for the watchdog when no process was started. All its methods do nothing. */
-    private static final HostGateway.Watchdog NO_WATCHDOG = _ -> {};
+    private static final HostGateway.Watchdog NO_WATCHDOG = new HostGateway.Watchdog() {
+@Override
+public void awaitReady() {}
+
+@Override
+public void arm(List<Operation.ServicePin> pins) {}
+
+@Override
+public void close() {}
+};
 
     private final HealEnvironment environment;
     private final Gate gate;

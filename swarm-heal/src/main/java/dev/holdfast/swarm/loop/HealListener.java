@@ -18,19 +18,17 @@ public interface HealListener {
      * Called in each round with how well this host can serve its VIPs. Unlike {@link #onRoundCompleted},
      * this is called even before the first poll of Docker, which is slow without a quorum.
      */
-    default void onAddressesAssessed(AddressTracking tracking) {}
+    void onAddressesAssessed(AddressTracking tracking);
 
     /** Called at the end of each reconciliation round. */
-    default void onRoundCompleted(Round round) {}
+    void onRoundCompleted(Round round);
 
     /** Called when the kind or the reason of a rule's plan changes. */
-    default void onPlanChanged(Rules rule, Plan plan) {}
+    void onPlanChanged(Rules rule, Plan plan);
 
     /** Called when an operation has ended or was canceled. */
-    default void onActionEnded(ActionHistory.Entry entry) {}
+    void onActionEnded(ActionHistory.Entry entry);
 
     /** Called when one part of a round throws an exception. The rest of the round continues. */
-    default void onInternalError(RuntimeException error) {
-        LoggerFactory.getLogger(Reconciler.class).error("Swarm: a reconciliation step failed", error);
-    }
+    void onInternalError(RuntimeException error);
 }

@@ -20,11 +20,7 @@ import java.util.function.Supplier;
 /**
  * Network probes of Swarm managers and published ports. The agent uses them to confirm, independently of Docker, that
  * the other managers are really down before it forces a new cluster. Implementations are thread-safe and never throw.
- *
- * <p>The default methods are simple approximations, so that a test can supply a lambda. {@link TcpManagerProbe}
- * overrides all of them.
- */
-@FunctionalInterface
+  */
 public interface ManagerProbe {
 
     /** Returns whether the endpoint accepts a TCP connection within about two seconds. */
@@ -34,57 +30,41 @@ public interface ManagerProbe {
      * Returns whether a running program serves the port: it accepts a connection, and closes it when the client has
      * nothing to send. The kernel alone would also accept a connection for a program that is frozen.
      */
-    default boolean isServed(Endpoint endpoint) {
-        return isPortOpen(endpoint);
-    }
+    boolean isServed(Endpoint endpoint);
 
     /** Connects once. The outcome is {@code OPEN}, {@code REFUSED} or {@code SILENT}. */
-    default PortOutcome probePort(Endpoint endpoint, Duration timeout) {
-        return isPortOpen(endpoint) ? PortOutcome.OPEN : PortOutcome.SILENT;
-    }
+    PortOutcome probePort(Endpoint endpoint, Duration timeout);
 
     /**
      * Returns the addresses of other routers that send VRRP advertisements although this host is MASTER. The caller
      * probes them, because a router that can be heard but not reached reveals a one-way partition.
      */
-    default List<InetAddress> competingRouters() {
-        return List.of();
-    }
+    List<InetAddress> competingRouters();
 
     /** Returns whether the host responds to ARP or ping within about two seconds. */
-    default boolean isHostReachable(InetAddress host) {
-        return false;
-    }
+    boolean isHostReachable(InetAddress host);
 
     /**
      * Probes a manager's Raft port. The outcome is {@code ANSWERS} if the port is open, and {@code HIDDEN} if the
      * manager may be running behind a firewall. It is {@code SILENT} if the manager is down, which includes a running
      * host that refuses the connection because Docker is stopped.
      */
-    default ProbeOutcome probe(Endpoint manager) {
-        return isPortOpen(manager) ? ProbeOutcome.ANSWERS : ProbeOutcome.SILENT;
-    }
+    ProbeOutcome probe(Endpoint manager);
 
     /**
      * Connects once to a manager's Raft port, with a timeout of a second. The outcome is {@code REFUSED} only if the host
      * itself has refused the connection. A firewall's rejection is {@code SILENT}, because the manager may be running.
      */
-    default PortOutcome probeSwarmPort(Endpoint manager) {
-        return probePort(manager, Duration.ofSeconds(1));
-    }
+    PortOutcome probeSwarmPort(Endpoint manager);
 
     /**
      * Returns whether the endpoint proves within ten seconds that it is another manager of the Swarm. See
      * {@link SwarmCa#verifyManager}.
      */
-    default boolean isManagerOf(SwarmCa swarm, Endpoint manager, Optional<String> ownNodeId) {
-        return isPortOpen(manager);
-    }
+    boolean isManagerOf(SwarmCa swarm, Endpoint manager, Optional<String> ownNodeId);
 
     /** Returns whether a process on this host listens on the port, regardless of firewalls and NAT. */
-    default boolean isListeningLocally(Endpoint local) {
-        return isPortOpen(local);
-    }
+    boolean isListeningLocally(Endpoint local);
 
     /**
      * Probes with {@linkplain HalfOpenSocket half-open TCP connections}. A manager listens on its Raft port with or

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.holdfast.swarm.probe.FakeManagerProbe;
+import dev.holdfast.swarm.loop.IgnoringHealListener;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.swarm.InMemoryStateDirectory;
 import dev.holdfast.swarm.api.HostGateway;
@@ -124,8 +126,10 @@ class RejoinRealDockerTest {
 
         @Override
         public Instant now() {
-            return REAL.now();
-        }
+            return REAL.now(); }
+
+@Override
+public Optional<String> bootId() { return REAL.bootId(); }
 
         @Override
         public void sleep(long nanos) throws InterruptedException {
@@ -161,8 +165,7 @@ class RejoinRealDockerTest {
                 gateway,
                 new DockerServiceGateway(client),
                 new DockerSwarmAdministration(client, gateway),
-                new ReconcilerFixture(new InMemoryStateDirectory()).fake(HostGateway.class),
-                _ -> true,
+                new ReconcilerFixture(new InMemoryStateDirectory()).fake(HostGateway.class), (FakeManagerProbe) _ -> true,
                 (witness, _) -> new Witness.ProbeResult(witness, Witness.Outcome.SILENT, "not asked"),
                 FakeAddresses.withoutRoutes(Set.of(InetAddress.ofLiteral(DockerCluster.address(number)))),
                 () -> Duration.ofDays(1000),
@@ -171,7 +174,7 @@ class RejoinRealDockerTest {
                 clock,
                 new Random(),
                 Threads.of(threads));
-        Reconciler loop = new Reconciler(CONFIG, environment, Gate.ALL, new HealListener() {}, () -> {});
+        Reconciler loop = new Reconciler(CONFIG, environment, Gate.ALL, new IgnoringHealListener() {}, () -> {});
         loop.submit(new Observation.MastershipChanged(true));
         AtomicReference<World> latest = new AtomicReference<>();
         threads.execute(() -> {

@@ -2,6 +2,8 @@ package dev.holdfast.swarm.loop;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.swarm.probe.FakeManagerProbe;
+import dev.holdfast.swarm.core.cluster.OverlayOutcome;
 import dev.holdfast.swarm.FakeClock;
 import dev.holdfast.swarm.SwarmFixtures;
 import dev.holdfast.swarm.api.HostGateway;
@@ -66,7 +68,7 @@ import java.util.stream.Stream;
  * this host is connected). So after {@link #loseLeader}, the agent waits for the default recovery delay of 30 s and
  * then forces.
  */
-public final class ReconcilerFixture implements HealListener, Threads {
+public final class ReconcilerFixture implements IgnoringHealListener, Threads {
 
     private static final Set<String> STUBBABLE_METHODS = Stream.of(
                     SwarmGateway.class, ServiceGateway.class, SwarmAdministration.class, HostGateway.class, Peers.class)
@@ -124,12 +126,14 @@ public final class ReconcilerFixture implements HealListener, Threads {
             return onForce.apply(forceRequests.getLast());
         });
         for (String listMethod : List.of(
-                "listServices", "listTasks", "listTaskContainers", "listLoadBalancers", "listStandaloneContainers")) {
+                "listServices", "listTasks", "listTaskContainers", "listLoadBalancers", "listStandaloneContainers", "listClaimants", "listOverlayNetworks")) {
             stubs.put(listMethod, _ -> new ApiReply.Ok<>(List.of()));
         }
-        stubs.put("listGossipPeers", _ -> new ApiReply.Ok<>(Set.of()));
+        stubs.put("listsEndedTasks", _ -> true);
+stubs.put("probeOverlay", _ -> OverlayOutcome.UNTESTED);
+stubs.put("listGossipPeers", _ -> new ApiReply.Ok<>(Set.of()));
         stubs.put("readNodeSetup", _ -> new ApiReply.Ok<>(NodeSetup.DEFAULTS));
-        stubs.put("startDataWatchdog", _ -> (HostGateway.Watchdog) watchdogPins::addAll);
+        stubs.put("startDataWatchdog", _ -> new FakeWatchdog(watchdogPins::addAll));
         for (String method : List.of("readLogEnd", "block", "unblock", "findBlockingObstacle")) {
             stubs.put(method, _ -> Optional.empty());
         }
@@ -154,12 +158,12 @@ public final class ReconcilerFixture implements HealListener, Threads {
         return environment(clock, this);
     }
 
-    public HealEnvironment environment(ManagerProbe managerProbe, Peers peers) {
+    public HealEnvironment environment(FakeManagerProbe managerProbe, Peers peers) {
         return environment(clock, this, managerProbe, peers);
     }
 
     HealEnvironment environment(HealClock clock, Threads threads) {
-        ManagerProbe probe = new ManagerProbe() {
+        ManagerProbe probe = new FakeManagerProbe() {
             @Override
             public boolean isPortOpen(Endpoint endpoint) {
                 return endpoint.host().equals("10.0.0.1") || reachableEndpoints.contains(endpoint);
@@ -193,7 +197,7 @@ public final class ReconcilerFixture implements HealListener, Threads {
                 threads);
     }
 
-    /** Returns a proxy that uses the {@link #stubs}. Other methods use their default or return an empty value. */
+    /** Returns a proxy that uses the {@link #stubs}. Other methods return an empty value. */
     public <T> T fake(Class<T> type) {
         Map<Class<?>, Object> emptyValues = Map.ofEntries(
                 Map.entry(ApiReply.class, new ApiReply.NotSent<>()),
@@ -202,13 +206,11 @@ public final class ReconcilerFixture implements HealListener, Threads {
                 Map.entry(Optional.class, Optional.empty()),
                 Map.entry(boolean.class, false));
         return type.cast(Proxy.newProxyInstance(
-                type.getClassLoader(), new Class<?>[] {type}, (proxy, method, arguments) -> {
+                type.getClassLoader(), new Class<?>[] {type}, (_, method, arguments) -> {
                     if (stubs.containsKey(method.getName())) {
                         return stubs.get(method.getName()).apply(arguments);
                     }
-                    return method.isDefault()
-                            ? InvocationHandler.invokeDefault(proxy, method, arguments)
-                            : emptyValues.get(method.getReturnType());
+                    return  emptyValues.get(method.getReturnType());
                 }));
     }
 

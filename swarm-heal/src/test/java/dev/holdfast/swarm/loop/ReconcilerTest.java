@@ -346,7 +346,7 @@ class ReconcilerTest {
             }
             return new ApiReply.NotSent<>();
         });
-        HealListener failing = new HealListener() {
+        HealListener failing = new IgnoringHealListener() {
             @Override
             public void onPlanChanged(Rules rule, Plan plan) {
                 throw new IllegalStateException("listener");
@@ -584,9 +584,7 @@ class ReconcilerTest {
     @Test
     void forcesOnlyOnOperatorRequestIfDataWatchdogExitsBeforeItIsArmed() {
         deployDatabase();
-        HostGateway.Watchdog exitedWatchdog = _ -> {
-            throw new IllegalStateException("the watchdog has exited");
-        };
+        HostGateway.Watchdog exitedWatchdog = new FakeWatchdog(_ -> { throw new IllegalStateException("the watchdog has exited"); });
         fixture.stubs.put("startDataWatchdog", _ -> exitedWatchdog);
 
         fixture.runSeconds(20).loseLeader().runSeconds(120);

@@ -1,5 +1,7 @@
 package dev.holdfast.swarm.peer;
 
+import dev.holdfast.swarm.core.peer.Heartbeat;
+import java.util.Optional;
 import dev.holdfast.swarm.api.Peers;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
@@ -20,5 +22,10 @@ public final class NoPeers implements Peers {
     @Override
     public PeerReply ask(String agent, PeerRequest request, Duration timeout) {
         return new PeerReply.NoAnswer("the peer channel is not open");
+    }
+
+    @Override
+    public Optional<Heartbeat> report(String agent, Duration timeout) {
+        return Optional.empty();
     }
 }

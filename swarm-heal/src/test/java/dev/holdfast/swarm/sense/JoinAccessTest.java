@@ -2,6 +2,7 @@ package dev.holdfast.swarm.sense;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.swarm.probe.FakeManagerProbe;
 import dev.holdfast.swarm.InMemoryStateDirectory;
 import dev.holdfast.swarm.SwarmFixtures;
 import dev.holdfast.swarm.api.JoinTokens;
@@ -85,7 +86,7 @@ class JoinAccessTest {
      * @param managerCa the CA of the managers' certificates, or null if the managers are unreachable
      */
     private HealEnvironment environment(PeerReply scriptedReply, String managerCa) {
-        ManagerProbe probe = new ManagerProbe() {
+         FakeManagerProbe probe = new FakeManagerProbe() {
             @Override
             public boolean isPortOpen(Endpoint manager) {
                 return managerCa != null;

@@ -2,6 +2,7 @@ package dev.holdfast.swarm.sense;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.swarm.probe.FakeManagerProbe;
 import dev.holdfast.swarm.InMemoryStateDirectory;
 import dev.holdfast.swarm.api.HostGateway;
 import dev.holdfast.swarm.core.cluster.PortOutcome;
@@ -28,7 +29,7 @@ class PublishedPortSensorTest {
 
     private final ReconcilerFixture fixture = new ReconcilerFixture(new InMemoryStateDirectory());
 
-    private PublishedPortSensor sensor(ManagerProbe network) {
+    private PublishedPortSensor sensor(FakeManagerProbe network) {
         return new PublishedPortSensor(network, fixture.fake(HostGateway.class), fixture, new Random(1));
     }
 

@@ -1,5 +1,7 @@
 package dev.holdfast.swarm.services;
 
+import dev.holdfast.swarm.core.cluster.OverlayNetwork;
+import dev.holdfast.swarm.core.cluster.Claimant;
 import dev.holdfast.swarm.api.ServiceGateway;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.CheckResult;
@@ -101,6 +103,31 @@ public class FakeServiceGateway implements ServiceGateway {
 
     @Override
     public ApiReply<String> stop(String containerId) {
+        return new ApiReply.NotSent<>();
+    }
+
+    @Override
+    public ApiReply<List<Claimant>> listClaimants(List<String> proxies) {
+        return new ApiReply.Ok<>(List.of());
+    }
+
+    @Override
+    public ApiReply<Optional<String>> keepVolumes(String containerId, String owner) {
+        return new ApiReply.NotSent<>();
+    }
+
+    @Override
+    public boolean listsEndedTasks() {
+        return true;
+    }
+
+    @Override
+    public ApiReply<List<OverlayNetwork>> listOverlayNetworks() {
+        return new ApiReply.Ok<>(List.of());
+    }
+
+    @Override
+    public ApiReply<Set<String>> listStandaloneData() {
         return new ApiReply.NotSent<>();
     }
 }

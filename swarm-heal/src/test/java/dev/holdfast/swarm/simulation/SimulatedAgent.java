@@ -1,5 +1,7 @@
 package dev.holdfast.swarm.simulation;
 
+import dev.holdfast.swarm.probe.FakeManagerProbe;
+import dev.holdfast.swarm.core.world.traffic.AddressTracking;
 import dev.holdfast.agent.findings.Finding;
 import dev.holdfast.agent.findings.FindingCode;
 import dev.holdfast.agent.findings.swarm.QuarantineFindings;
@@ -62,7 +64,7 @@ import org.jspecify.annotations.Nullable;
  * <p>An instance lives as long as its {@link AgentProcess}. Agents exchange messages by calling each other's methods,
  * which needs no locks because the simulation runs one thread at a time.
  */
-final class SimulatedAgent implements AgentUnderTest, Peers, ManagerProbe, HealListener {
+final class SimulatedAgent implements AgentUnderTest, Peers, FakeManagerProbe, HealListener {
 
     /**
      * Creates agents, optionally without one safeguard so that a test can show that the safeguard is needed. A
@@ -507,4 +509,7 @@ final class SimulatedAgent implements AgentUnderTest, Peers, ManagerProbe, HealL
         }
         return process.callRemote(peer.get().process, timeout, () -> handler.apply(peer.get()));
     }
+
+    @Override
+    public void onAddressesAssessed(AddressTracking tracking) {}
 }

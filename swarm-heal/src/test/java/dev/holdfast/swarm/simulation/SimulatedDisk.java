@@ -101,4 +101,10 @@ final class SimulatedDisk implements StateDirectory {
     public long size(String name) {
         return host.files.size(name);
     }
+
+@Override
+public byte[] readTail(String name) { return host.files.readTail(name); }
+
+@Override
+public String pathOf(String name) { return name; }
 }

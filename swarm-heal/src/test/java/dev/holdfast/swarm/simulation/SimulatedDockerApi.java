@@ -1,5 +1,9 @@
 package dev.holdfast.swarm.simulation;
 
+import java.nio.file.Path;
+import dev.holdfast.swarm.core.cluster.Claimant;
+import java.io.IOException;
+import dev.holdfast.swarm.core.cluster.OverlayOutcome;
 import dev.holdfast.swarm.SwarmFixtures;
 import dev.holdfast.swarm.api.HostGateway;
 import dev.holdfast.swarm.api.JoinTokens;
@@ -318,9 +322,10 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
                     } catch (InterruptedException e) {
                         throw new AssertionError(e);
                     }
-                    host.watchdogs.remove(watchdogProcess);
-                });
-            }
+                    host.watchdogs.remove(watchdogProcess); }); }
+
+@Override
+public void close() {}
         };
     }
 
@@ -865,5 +870,57 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
     @Override
     public Optional<String> findBlockingObstacle() {
         return Optional.of("Operation not supported").filter(_ -> host.has(Fault.Kind.NO_ROUTING_RULES));
+    }
+
+    // The simulation does not model the following operations.
+
+    @Override
+    public boolean endsAtPlaceholder(Endpoint local, boolean inMesh) {
+        return false;
+    }
+
+    @Override
+    public OverlayOutcome probeOverlay(String agent, String address) {
+        return OverlayOutcome.UNTESTED;
+    }
+
+    @Override
+    public ApiReply<List<Claimant>> listClaimants(List<String> proxies) {
+        return new ApiReply.Ok<>(List.of());
+    }
+
+    @Override
+    public ApiReply<Optional<String>> keepVolumes(String containerId, String owner) {
+        return new ApiReply.NotSent<>();
+    }
+
+    @Override
+    public boolean listsEndedTasks() {
+        return true;
+    }
+
+    @Override
+    public ApiReply<Set<String>> listStandaloneData() {
+        return new ApiReply.NotSent<>();
+    }
+
+    @Override
+    public Optional<String> findSwarmWriteRejection() {
+        return Optional.empty();
+    }
+
+    @Override
+    public Optional<String> dataRoot() {
+        return Optional.empty();
+    }
+
+    @Override
+    public Optional<Path> swarmDirectory() {
+        return Optional.empty();
+    }
+
+    @Override
+    public Optional<Boolean> isKeyEncrypted() {
+        return Optional.empty();
     }
 }

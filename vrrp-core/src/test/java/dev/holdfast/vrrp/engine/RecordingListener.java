@@ -1,5 +1,8 @@
 package dev.holdfast.vrrp.engine;
 
+import java.util.Optional;
+import java.time.Duration;
+import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.election.TransitionReason;
 import dev.holdfast.vrrp.election.VrrpState;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
@@ -74,4 +77,12 @@ public final class RecordingListener implements EngineListener {
     public void error(String instance, String message) {
         errors.add(message);
     }
+
+    @Override
+    public void moved(
+            InstanceSpec instance,
+            boolean taken,
+            TransitionReason reason,
+            Optional<IpAddress> other,
+            Duration silence) {}
 }

@@ -21,7 +21,7 @@ public interface LocalMember {
     Member.Details applyListAndDescribeHost(MemberList list);
 
     /** Called when another agent reports a change in its containers, its routers or its probes. */
-    default void onPeerAddressReportChanged() {}
+    void onPeerAddressReportChanged();
 
     /** Returns the addresses of the current MASTERs of the instances in which this host is BACKUP. */
     Set<InetAddress> masters();

@@ -1,5 +1,6 @@
 package dev.holdfast.agent.cluster.peers;
 
+import java.util.function.Predicate;
 import dev.holdfast.swarm.api.PeerRequestHandler;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.peer.Heartbeat;
@@ -16,13 +17,13 @@ import java.util.function.Supplier;
  * @param localReport supplies this agent's current report
  * @param managers supplies the known managers; only these are probed, so that nobody can scan ports through this
  *     agent
- * @param probe checks whether a manager is reachable
+ * @param isReachable checks whether a manager is reachable
  * @param delegate handles all other requests
  */
 public record PeerRequestRouter(
         Supplier<Heartbeat> localReport,
         Supplier<Set<Endpoint>> managers,
-        ManagerProbe probe,
+        Predicate<Endpoint> isReachable,
         PeerRequestHandler delegate)
         implements PeerRequestHandler {
     /** The refusal reason for an address that is not a known manager. */
@@ -34,7 +35,7 @@ public record PeerRequestRouter(
             case PeerRequest.Report _ -> new PeerReply.Report(localReport.get());
             case PeerRequest.Reach(Endpoint manager) ->
                 managers.get().contains(manager)
-                        ? new PeerReply.Reached(probe.isPortOpen(manager))
+                        ? new PeerReply.Reached(isReachable.test(manager))
                         : new PeerReply.Refused(NOT_A_MANAGER, manager + " is not a known manager");
             default -> delegate.handle(from, request);
         };

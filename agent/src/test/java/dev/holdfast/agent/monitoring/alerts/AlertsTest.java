@@ -3,6 +3,7 @@ package dev.holdfast.agent.monitoring.alerts;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.swarm.core.peer.Heartbeat;
 import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpServer;
 import dev.holdfast.agent.monitoring.history.Event;
@@ -236,8 +237,12 @@ class AlertsTest {
         Peers noPeers = new Peers() {
             @Override
             public KnownPeers hosts() {
-                return KnownPeers.DISABLED;
-            }
+                return KnownPeers.DISABLED; }
+
+    @Override
+    public Optional<Heartbeat> report(String agent, Duration timeout) {
+        return Optional.empty();
+    }
 
             @Override
             public PeerReply ask(String agent, PeerRequest request, Duration timeout) {

@@ -16,8 +16,8 @@ public interface EngineListener {
      *
      * @param detail supplements the reason in the log, for example "10.0.0.61 has priority 100". It may be empty
      */
-    default void stateChanged(
-            InstanceSpec instance, VrrpState from, VrrpState to, TransitionReason reason, String detail) {}
+    void stateChanged(
+            InstanceSpec instance, VrrpState from, VrrpState to, TransitionReason reason, String detail);
 
     /**
      * Called after {@link #stateChanged} if the instance has entered or left the MASTER state.
@@ -26,27 +26,27 @@ public interface EngineListener {
      * @param other the sender of the last advertisement, or empty if none was received in the previous state
      * @param silence the time since that advertisement
      */
-    default void moved(
+    void moved(
             InstanceSpec instance,
             boolean taken,
             TransitionReason reason,
             Optional<IpAddress> other,
-            Duration silence) {}
+            Duration silence);
 
     /**
      * Called when a competing MASTER has been silent for a few seconds, and this instance has remained MASTER
      * throughout.
      */
-    default void rivalGone(InstanceSpec instance) {}
+    void rivalGone(InstanceSpec instance);
 
     /**
      * Called after a MASTER has restored a VIP that had disappeared. The kernel has deleted the routes that used the VIP
      * as their source, and the engine does not restore those.
      */
-    default void addressesRestored(InstanceSpec instance) {}
+    void addressesRestored(InstanceSpec instance);
 
     /** Called after the members of a sync group have changed its state. A group that is removed enters INIT. */
-    default void groupChanged(String group, VrrpState from, VrrpState to) {}
+    void groupChanged(String group, VrrpState from, VrrpState to);
 
     /**
      * Called when a packet was rejected. The calls are rate-limited, but the counters include every packet.
@@ -54,21 +54,21 @@ public interface EngineListener {
      * @param instance the instance's name, or the interface's name if the packet matches no instance
      * @param detail a description of the packet, which contains no secrets
      */
-    default void rejected(String instance, RejectReason reason, String detail) {}
+    void rejected(String instance, RejectReason reason, String detail);
 
     /** Called when another host has been using one of a MASTER's VIPs for longer than an election takes. */
-    default void vipConflict(InstanceSpec instance, VipConflict conflict) {}
+    void vipConflict(InstanceSpec instance, VipConflict conflict);
 
     /**
      * Called when a reported conflict has ended, because the other host no longer responds or this one has left MASTER.
      */
-    default void vipConflictEnded(InstanceSpec instance, VipConflict conflict) {}
+    void vipConflictEnded(InstanceSpec instance, VipConflict conflict);
 
     /**
      * Called when any network interface of this host changes its state. The engine's constructor makes the first calls,
      * which report the existing interfaces.
      */
-    default void linkChanged(String interfaceName, LinkState state) {}
+    void linkChanged(String interfaceName, LinkState state);
 
     /**
      * Called for an error that needs the operator's attention, such as a failed system call or a VIP that keeps
@@ -77,5 +77,5 @@ public interface EngineListener {
      * @param instance the name of the affected instance
      * @param message a single line
      */
-    default void error(String instance, String message) {}
+    void error(String instance, String message);
 }
