@@ -300,7 +300,8 @@ final class HoconSection {
             return List.of();
         }
         if (!(value.get() instanceof ConfigList list)) {
-            reportWrongType(path(key), value.get(), hideValues, accepted);
+            String advice = "; write the list in brackets, " + key + " = [ ... ]";
+reportWrongType(path(key), value.get(), hideValues, accepted + advice);
             return List.of();
         }
         List<ListItem<T>> items = new ArrayList<>();

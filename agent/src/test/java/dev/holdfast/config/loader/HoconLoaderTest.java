@@ -345,6 +345,9 @@ class HoconLoaderTest {
             http.listen = "0.0.0.0:70000"                 | http.listen      | 70000     | OUT_OF_RANGE | 1..65535
             http.listen = "localhost:9651"                | http.listen      | localhost | MALFORMED    | an IP address
             http = 9651                                   | http             | 9651      | WRONG_TYPE   | an object
+            http.allowed-networks = "10.1.0.0/16"         | allowed-networks | 10.1.0.0/16 | WRONG_TYPE | write the list in brackets, allowed-networks = [ ... ]
+            http.allowed-hosts = swarm.example.com        | allowed-hosts    | example   | WRONG_TYPE   | write the list in brackets, allowed-hosts = [ ... ]
+            peers.seeds = "10.0.0.2"                      | seeds            | 10.0.0.2  | WRONG_TYPE   | write the list in brackets, seeds = [ ... ]
             vrrp.version = 4                              | vrrp.version     | 4         | OUT_OF_RANGE | 2..3
             vrrp.instances = []                           | vrrp.instances   | [...]     | WRONG_TYPE   | an object
             swarm.enabled = perhaps                       | swarm.enabled    | perhaps   | MALFORMED    | true or false
