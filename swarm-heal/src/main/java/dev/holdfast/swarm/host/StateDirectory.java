@@ -55,6 +55,9 @@ public interface StateDirectory {
     /** The paths whose last {@link #trySave} failed, so that a repeated failure is logged only once. */
     Set<String> FAILING_FILES = ConcurrentHashMap.newKeySet();
 
+/** The paths whose last {@link #tryLoad} failed, for the same purpose. */
+Set<String> UNREADABLE_FILES = ConcurrentHashMap.newKeySet();
+
     /**
      * The mapper for state files. It ignores unknown fields, but rejects a file that lacks a field which is not
      * {@link Optional}.
@@ -170,12 +173,19 @@ public interface StateDirectory {
         replace(name, withChecksum(JSON.writeValueAsString(content)));
     }
 
-    /** Like {@link #load}, but logs a failure and returns empty. Use this for state that can be rebuilt. */
+    /**
+     * Like {@link #load}, but returns empty on failure. Use this for state that can be rebuilt. Only the first of
+     * consecutive failures is logged.
+     */
     default <T> Optional<T> tryLoad(String name, Class<T> type) {
         try {
-            return load(name, type);
+            Optional<T> content = load(name, type);
+            UNREADABLE_FILES.remove(pathOf(name));
+            return content;
         } catch (IOException e) {
-            LOG.warn("Swarm: cannot read saved state: {}", e.toString());
+            if (UNREADABLE_FILES.add(pathOf(name))) {
+                LOG.warn("Swarm: cannot read saved state: {}", e.toString());
+            }
             return Optional.empty();
         }
     }
