@@ -1,5 +1,6 @@
 package dev.holdfast.agent.cluster;
 
+import dev.holdfast.swarm.core.peer.ClusterSetting;
 import dev.holdfast.agent.cluster.peers.ClusterIdentity;
 import dev.holdfast.agent.cluster.peers.Membership;
 import dev.holdfast.agent.findings.Finding;
@@ -51,21 +52,26 @@ public final class ClusterSettings {
 
     /** Applies a new configuration file, at startup and at each reload. */
     public synchronized void apply(HoldfastConfig next) {
-        config = next;
-        Optional<String> earlierWarning = Optional.ofNullable(applied).flatMap(ClusterSettings::findPolicyWarning);
+        boolean initialPolicyEdited = !next.local().initialPolicy().equals(config.local().initialPolicy());
+config = next;
+Optional<String> earlierWarning = Optional.ofNullable(applied).flatMap(ClusterSettings::findPolicyWarning);
         applied = current();
         Optional<String> warning = findPolicyWarning(applied);
-        if (!warning.equals(earlierWarning)) {
+        // An operator who has replaced the initial policy with "holdfast set" expects it to be out of effect.
+if (!warning.equals(earlierWarning) && (initialPolicyEdited || !wasPolicySetByOperator())) {
             warning.ifPresent(LOG::warn);
         }
-        listener.accept(applied);
-    }
+        listener.accept(applied); }
+
+private boolean wasPolicySetByOperator() {
+return memberList().setting(SettingKey.POLICY).filter(ClusterSetting::wasSetByOperator).isPresent();
+}
 
     /**
      * Returns a warning if the initial policy in this host's configuration is not the policy in effect. The initial
      * policy only applies while the cluster has none, so an operator who edits it later might wrongly expect a change.
      */
-    static Optional<String> findPolicyWarning(EffectiveSettings settings) {
+    private static Optional<String> findPolicyWarning(EffectiveSettings settings) {
         String effective = settings.value(SettingKey.POLICY);
         return settings.local()
                 .initialPolicy()
@@ -108,7 +114,7 @@ public final class ClusterSettings {
     public Optional<Finding> findProblem() {
         boolean usesSharedSettings = config.peers().isEnabled()
                 && !config.local().overridden().containsAll(List.of(SettingKey.POLICY, SettingKey.WITNESSES));
-        return membership.findSettingsProblem().filter(_ -> usesSharedSettings);
+        return usesSharedSettings ? membership.findSettingsProblem() : Optional.empty();
     }
 
     private MemberList memberList() {
