@@ -137,6 +137,7 @@ class ArchitectureTest {
                 "|",
                 "com.github.dockerjava.*",
                 "java.lang.(ProcessBuilder.|Runtime.exec).*",
+                "dev.holdfast.swarm.host.Tool.run.*",
                 "java.nio.file.Files.(write|create|delete|move|copy|set|newOutputStream|newBufferedWriter|newByteChannel).*",
                 "java.(nio.channels.FileChannel.open|io.(FileOutputStream|FileWriter|RandomAccessFile)).*",
                 "dev.holdfast.vrrp.engine.netlink.NetlinkClient.*",

@@ -1,5 +1,7 @@
 package dev.holdfast.agent.cli;
 
+import dev.holdfast.swarm.host.Tool;
+import java.util.concurrent.TimeoutException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -72,18 +74,9 @@ record KeepalivedSwitch(Output output, Systemctl systemctl) {
         if (!Files.isDirectory(Path.of("/run/systemd/system"))) {
             return false;
         }
-        try {
-            Process process = new ProcessBuilder(Stream.of(("systemctl --no-ask-password " + arguments).split(" "))
-                            .toList())
-                    .redirectErrorStream(true)
-                    .redirectOutput(ProcessBuilder.Redirect.DISCARD)
-                    .start();
-            try {
-                return process.waitFor(SYSTEMCTL_TIMEOUT) && process.exitValue() == 0;
-            } finally {
-                process.destroy();
-            }
-        } catch (IOException e) {
+        List<String> command = List.of(("systemctl --no-ask-password " + arguments).split(" "));
+try { return Tool.run(command, Tool.Capture.NOTHING, SYSTEMCTL_TIMEOUT).status() == 0;
+} catch (IOException | TimeoutException e) {
             return false;
         }
     }

@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.docker;
 
+import dev.holdfast.swarm.host.Tool;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -45,7 +46,7 @@ final class DaemonValidator {
                 .filter(verdict ->
                         verdict.daemon().equals(daemon) && verdict.settings().equals(settings));
         boolean isFresh = earlier.filter(Verdict::isFresh).isPresent();
-        if (!isFresh && run(daemon) instanceof ApiReply.Ok<HostCommand.Exit>(HostCommand.Exit exit)) {
+        if (!isFresh && run(daemon) instanceof ApiReply.Ok<Tool.Exit>(Tool.Exit exit)) {
             last = new Verdict(daemon, settings, parseError(exit), System.nanoTime());
             return last.error();
         }
@@ -53,7 +54,7 @@ final class DaemonValidator {
         return earlier.flatMap(Verdict::error);
     }
 
-    private ApiReply<HostCommand.Exit> run(DaemonProcess daemon) {
+    private ApiReply<Tool.Exit> run(DaemonProcess daemon) {
         boolean seesDaemonRoot = HostFiles.ofProcess(daemon.pid()).isPresent();
         List<String> command = new ArrayList<>();
         if (seesDaemonRoot || OwnContainer.exists()) {
@@ -70,7 +71,7 @@ final class DaemonValidator {
      * Returns the reason for a rejection, without the values that may contain a password. Docker exits with 1 if it
      * rejects its configuration, whereas an unknown flag and the errors of chroot(1) result in 125 or more.
      */
-    static Optional<String> parseError(HostCommand.Exit exit) {
+    static Optional<String> parseError(Tool.Exit exit) {
         // A user other than root may be unable to read a file that the daemon can read.
         if (exit.status() != 1 || exit.output().contains("permission denied")) {
             return Optional.empty();

@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.docker;
 
+import dev.holdfast.swarm.host.Tool;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import dev.holdfast.swarm.core.cluster.DockerFault;
@@ -80,7 +81,7 @@ final class DockerCrashLog {
             Thread.ofVirtual().name("docker-log").start(() -> {
                 try {
                     Optional<String> found =
-                            HostCommand.run(command, TIMEOUT) instanceof ApiReply.Ok<HostCommand.Exit>(var exit)
+                            HostCommand.run(command, TIMEOUT) instanceof ApiReply.Ok<Tool.Exit>(var exit)
                                     ? findCrashLine(exit.output())
                                     : Optional.empty();
                     if (cause.isEmpty()) {

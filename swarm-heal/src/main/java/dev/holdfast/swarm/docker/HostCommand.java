@@ -1,5 +1,8 @@
 package dev.holdfast.swarm.docker;
 
+import dev.holdfast.swarm.host.Tool.Exit;
+import dev.holdfast.swarm.host.Tool;
+import java.util.concurrent.TimeoutException;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
@@ -19,10 +22,7 @@ import java.util.concurrent.TimeUnit;
  * privileges, so it uses a short-lived privileged container that shares the host's PID namespace.
  */
 public final class HostCommand {
-    private static final int MAX_OUTPUT_BYTES = 1 << 20;
-
-    /** The exit status of a command, and the beginning of what it wrote to stdout and stderr. */
-    record Exit(int status, String output) {}
+    
 
     private HostCommand() {}
 
@@ -52,15 +52,11 @@ public final class HostCommand {
     /** Runs the command as a child process. Fails if it cannot be started or times out. */
     static ApiReply<Exit> run(List<String> command, Duration timeout) {
         try {
-            Process process =
-                    new ProcessBuilder(command).redirectErrorStream(true).start();
-            CompletableFuture<Process> exit = process.onExit().orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS);
-            exit.exceptionally(_ -> process.destroyForcibly());
-            try (InputStream out = process.getInputStream()) {
-                String output = readOutput(out);
-                return new ApiReply.Ok<>(new Exit(exit.join().exitValue(), output));
-            }
-        } catch (IOException | CompletionException e) {
+            return new ApiReply.Ok<>(Tool.run(command, Tool.Capture.MESSAGES, timeout));
+        } catch (IOException | TimeoutException e) {
+            return new ApiReply.Failed<>(ConnectionFault.COMMAND_FAILED, e.toString());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
             return new ApiReply.Failed<>(ConnectionFault.COMMAND_FAILED, e.toString());
         }
     }
@@ -77,7 +73,7 @@ public final class HostCommand {
                                     logs,
                                     Optional.empty(),
                                     api.timeout(),
-                                    log -> new Exit(status, readOutput(log))));
+                                    log -> new Exit(status, Tool.Capture.MESSAGES.read(log))));
             api.command("DELETE", path + "?force=true");
             return exit;
         });
@@ -106,7 +102,5 @@ public final class HostCommand {
                 .map(response -> response.path("StatusCode").asInt());
     }
 
-    private static String readOutput(InputStream output) throws IOException {
-        return new String(output.readNBytes(MAX_OUTPUT_BYTES), StandardCharsets.UTF_8);
-    }
+
 }

@@ -3,6 +3,7 @@ package dev.holdfast.swarm.docker;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.swarm.host.Tool;
 import com.fasterxml.jackson.core.JacksonException;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -111,7 +112,7 @@ class DaemonInspectorTest {
             """)
     void reportsOnlyDockersOwnRejectionsAndOmitsSecrets(int status, String output, @Nullable String error) {
         String prefix = "unable to configure the Docker daemon with file /etc/docker/daemon.json:";
-        assertThat(DaemonValidator.parseError(new HostCommand.Exit(status, output.replace("PREFIX", prefix) + "\r\n")))
+        assertThat(DaemonValidator.parseError(new Tool.Exit(status, output.replace("PREFIX", prefix) + "\r\n")))
                 .isEqualTo(Optional.ofNullable(error));
     }
 

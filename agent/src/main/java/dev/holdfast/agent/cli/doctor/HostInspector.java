@@ -1,5 +1,7 @@
 package dev.holdfast.agent.cli.doctor;
 
+import dev.holdfast.swarm.host.Tool;
+import java.util.concurrent.TimeoutException;
 import dev.holdfast.agent.runtime.DefaultPaths;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.keepalived.ConfigLoader;
@@ -69,25 +71,18 @@ final class HostInspector {
 
     /** Runs a program and returns its output, or empty if the program is missing, fails or times out. */
     Optional<String> runTool(String... command) throws InterruptedException {
+        String problem = "failed or timed out";
         try {
-            Path out = Files.createTempFile("holdfast-doctor", "");
-            try {
-                Process process = new ProcessBuilder(command)
-                        .redirectInput(Path.of("/dev/null").toFile())
-                        .redirectOutput(out.toFile())
-                        .redirectError(ProcessBuilder.Redirect.DISCARD)
-                        .start();
-                if (process.waitFor(TOOL_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS) && process.exitValue() == 0) {
-                    return Optional.of(Files.readString(out));
-                }
-                process.destroyForcibly();
-                onSkipped.accept(String.join(" ", command) + " (the command failed or timed out)");
-            } finally {
-                Files.delete(out);
+            Tool.Exit exit = Tool.run(List.of(command), Tool.Capture.STDOUT, TOOL_TIMEOUT);
+            if (exit.status() == 0) {
+                return Optional.of(exit.output());
             }
+        } catch (TimeoutException e) {
+            // Reported like a failure.
         } catch (IOException e) {
-            onSkipped.accept(String.join(" ", command) + " (the command is not available)");
+            problem = "is not available";
         }
+        onSkipped.accept(String.join(" ", command) + " (the command " + problem + ")");
         return Optional.empty();
     }
 
