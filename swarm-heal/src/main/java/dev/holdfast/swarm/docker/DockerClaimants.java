@@ -261,9 +261,7 @@ final class DockerClaimants {
     }
 
     private static boolean isIngress(DockerApi api, String network) {
-        return api.get("/networks/" + network, DockerJson.RawObject.class)
-                        instanceof ApiReply.Ok<DockerJson.RawObject>(var found)
-                && found.ingress();
+        return api.get("/networks/" + network, JsonNode.class) instanceof ApiReply.Ok<JsonNode>(var found) && found.path("Ingress").asBoolean();
     }
 
     private static List<Claimant.Binding> bindings(LabeledContainer container) {

@@ -41,21 +41,11 @@ record DockerInventory(DockerApi api) {
     private static final Comparator<Item> BY_NAME =
             Comparator.comparing(Item::name).thenComparing(Item::id);
 
-    /** A network, which unlike the other objects has no spec. */
-    private record Network(
-            @JsonProperty("Id") @Nullable String id,
-            @JsonProperty("Name") @Nullable String name,
-            @JsonProperty("Ingress") boolean ingress,
-            @JsonProperty("Attachable") boolean attachable,
-            @JsonProperty("Internal") boolean internal,
-            @JsonProperty("Driver") @Nullable String driver,
-            @JsonProperty("IPAM") @Nullable ObjectNode ipam,
-            @JsonProperty("Options") @Nullable ObjectNode options,
-            @JsonProperty("Labels") @Nullable ObjectNode labels) {}
+    
 
     /** Returns the inventory, or the failure of the first request that fails. */
     ApiReply<SwarmInventory> read() {
-        return api.list("/networks" + DockerApi.filter("scope", "swarm"), Network.class, DockerInventory::toNetworkItem)
+        return api.list("/networks" + DockerApi.filter("scope", "swarm"), JsonNode.class, DockerInventory::toNetworkItem)
                 .flatMap(this::readWith);
     }
 
@@ -114,10 +104,16 @@ record DockerInventory(DockerApi api) {
         return toItem("secret", secret, specOf(secret).put("ID", text(secret.id())));
     }
 
-    private static Item toNetworkItem(Network network) {
-        ObjectNode settings = DockerJson.JSON.valueToTree(network);
-        settings.remove("Id");
-        return new Item("network", text(network.id()), text(network.name()), fingerprint("network", settings));
+    /** A network has no spec, so one is assembled from its fields. Their order affects the fingerprint. */
+    private static Item toNetworkItem(JsonNode network) {
+        ObjectNode spec = DockerJson.JSON.createObjectNode().set("Name", network.get("Name"));
+        for (String flag : List.of("Ingress", "Attachable", "Internal")) {
+            spec.put(flag, network.path(flag).asBoolean());
+        }
+        for (String field : List.of("Driver", "IPAM", "Options", "Labels")) {
+            spec.set(field, network.get(field));
+        }
+        return new Item("network", text(text(network, "Id")), text(text(network, "Name")), fingerprint("network", spec));
     }
 
     /**

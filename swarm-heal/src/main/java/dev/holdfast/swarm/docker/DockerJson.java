@@ -50,9 +50,10 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The Jackson mapper that binds Docker's responses to docker-java's model, with extensions where that model
- * lacks a field. Docker omits empty values from its JSON, and the static helpers turn the resulting nulls back
- * into empty values.
+ * The Jackson mapper for Docker's responses, which are read in one of two ways. They are bound to docker-java's model,
+ * extended here where it lacks a field, or they are read as a {@link JsonNode} tree where the model lacks too much or
+ * would lose data. Docker omits empty values from its JSON, and the static helpers turn the resulting nulls back into
+ * empty values.
  */
 final class DockerJson {
 
@@ -215,18 +216,15 @@ final class DockerJson {
 
     /**
      * Any Swarm object with its spec as raw JSON. Nothing in the spec is dropped or truncated, so it can be written
-     * back or compared.
+     * back or compared. All other fields are skipped, because they can be large, and a worker controls its description.
      */
     record RawObject(
             @JsonProperty("ID") @JsonAlias("Id") @Nullable String id,
-            @JsonProperty("Name") @Nullable String name,
-            @JsonProperty("Ingress") boolean ingress,
             @JsonProperty("Version") @Nullable ObjectVersion version,
             @JsonProperty("Description") @Nullable Host host,
-            @JsonProperty("Spec") @Nullable ObjectNode spec) {
-
-        record Host(@JsonProperty("Hostname") @Nullable String name) {}
-    }
+@JsonProperty("Spec") @Nullable ObjectNode spec) {
+record Host(@JsonProperty("Hostname") @Nullable String name) {}
+}
 
     /** Returns the string truncated to {@link #MAX_TEXT_LENGTH}, or an empty string if Docker omitted it. */
     static String text(@Nullable String text) {

@@ -262,6 +262,22 @@ class DockerSwarmAdministrationTest {
                                         tuple("swarm settings or join tokens", "c1")));
     }
 
+    /** Fingerprints are stored and sent to other agents, so they must not change between releases. */
+    @Test
+    void keepsFingerprintsStable() {
+        String network = """
+                'Name':'n','Id':'a','Labels':{'k':'v'},'Scope':'swarm','Options':{'encrypted':''},'Attachable':true,
+                'IPAM':{'Driver':'default','Options':null,'Config':[{'Subnet':'10.0.1.0/24'}]},'Driver':'overlay'""";
+        String service = "'ID':'a','Spec':{'Name':'web','Labels':{'k':'v'}},'PreviousSpec':{'Name':'old'}";
+        String node = "'ID':'a','Description':{'Hostname':'h'},'Spec':{'Role':'worker','Availability':'drain'}";
+        assertThat(List.of(
+                        digestWith("/networks", network),
+                        digestWith("/networks", "'Id':'a','Driver':null"),
+                        digestWith("/services", service),
+                        digestWith("/nodes", node)))
+                .containsExactly(7196054215297584578L, 7299706609204514916L, -4090358121666355839L, 8262377872003122835L);
+    }
+
     @Test
     void changesInventoryOnTokenRotationButNotOnForcedUpdate() {
         List.of("/secrets", "/configs", "/networks", "/nodes").forEach(path -> docker.respond(path, 200, "[]"));
