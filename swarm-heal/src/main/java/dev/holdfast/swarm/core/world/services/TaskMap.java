@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.world.services;
 
+import java.util.Collection;
 import dev.holdfast.swarm.core.cluster.Availability;
 import dev.holdfast.swarm.core.cluster.DataLocation;
 import dev.holdfast.swarm.core.cluster.Placements;
@@ -211,20 +212,18 @@ public record TaskMap(
 
     /** Returns whether the service runs, only on nodes that are ready, and has no task that is still starting. */
     public boolean isRunning(Service service) {
-        return !service.runningOn().isEmpty()
-                && service.startingOn().isEmpty()
-                && service.runningOn().stream()
-                        .map(nodes::get)
-                        .allMatch(node -> node != null && node.downSince().isEmpty());
+return isSettledOn(service.runningOn(), service);
     }
 
     /** Like {@link #isRunning}, but also true for a periodic job whose next task waits on a node that is up. */
     public boolean isPlaced(Service service) {
-        return !service.placedOn().isEmpty()
+return isSettledOn(service.placedOn(), service);
+    }
+
+    private boolean isSettledOn(Collection<String> nodeIds, Service service) {
+        return !nodeIds.isEmpty()
                 && service.startingOn().isEmpty()
-                && service.placedOn().stream()
-                        .map(nodes::get)
-                        .allMatch(node -> node != null && node.downSince().isEmpty());
+                && nodeIds.stream().map(nodes::get).allMatch(node -> node != null && node.downSince().isEmpty());
     }
 
     public TaskMap update(Query<?> completedQuery, World world) {
