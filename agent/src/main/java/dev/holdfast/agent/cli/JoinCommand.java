@@ -1,5 +1,6 @@
 package dev.holdfast.agent.cli;
 
+import dev.holdfast.swarm.core.cluster.AddressText;
 import dev.holdfast.agent.api.control.RunDir;
 import dev.holdfast.agent.cli.init.ConfigDraft;
 import dev.holdfast.agent.cli.init.InitDefaults;
@@ -302,10 +303,9 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
 
     /** Parses {@code HOST}, {@code HOST:PORT} or {@code [IPV6]:PORT}. */
     private static InetSocketAddress parseAddress(String text) throws InitRefusedException {
-        Matcher withPort = Pattern.compile("(\\[.+]|[^:]+):(\\d{1,5})").matcher(text);
-        InetSocketAddress address = withPort.matches()
-                ? new InetSocketAddress(withPort.group(1), Integer.parseInt(withPort.group(2)))
-                : new InetSocketAddress(text, PeersConfig.DEFAULT_PORT);
+        InetSocketAddress address = AddressText.splitPort(text)
+.map(parts -> new InetSocketAddress(parts.host(), parts.port()))
+.orElseGet(() -> new InetSocketAddress(text, PeersConfig.DEFAULT_PORT));
         if (address.isUnresolved()) {
             throw new InitRefusedException(
                     InitRefusal.UNREACHABLE, "ADDRESS is neither an IP address nor a host name that can be resolved");

@@ -1,5 +1,6 @@
 package dev.holdfast.config.loader;
 
+import dev.holdfast.swarm.core.cluster.AddressText;
 import dev.holdfast.swarm.core.cluster.Subnet;
 import dev.holdfast.vrrp.net.IpAddress;
 import java.net.InetAddress;
@@ -17,8 +18,7 @@ final class SocketAddresses {
 
     static final int MAX_PORT = 65_535;
 
-    /** Matches {@code [IPV6]:PORT} or {@code IPV4:PORT}; the groups are the IPv6 address, the IPv4 address and the port. */
-    private static final Pattern WITH_PORT = Pattern.compile("(?:\\[([^\\]]+)\\]|([^:]+)):(\\d{1,5})");
+    
 
     private static final Pattern BRACKETED = Pattern.compile("\\[([^\\]]+)\\]");
 
@@ -26,17 +26,12 @@ final class SocketAddresses {
 
     /** Parses a literal IP address with a mandatory port. */
     static InetSocketAddress parse(String text) {
-        Matcher matcher = WITH_PORT.matcher(text);
-        if (!matcher.matches()) {
-            throw new IllegalArgumentException(text);
-        }
-        String host = matcher.group(1) == null ? matcher.group(2) : matcher.group(1);
-        int port = parsePort(matcher.group(3));
-        return new InetSocketAddress(IpAddress.parse(host).toInetAddress(), port);
+        AddressText.HostAndPort parts = AddressText.splitPort(text).orElseThrow(() -> new IllegalArgumentException(text));
+int port = requirePort(parts.port());
+return new InetSocketAddress(IpAddress.parse(parts.host()).toInetAddress(), port);
     }
 
-    static int parsePort(String digits) {
-        int port = Integer.parseInt(digits);
+    static int requirePort(int port) {
         if (port < 1 || port > MAX_PORT) {
             throw new OutOfRangeException("a port 1..65535");
         }
@@ -45,7 +40,7 @@ final class SocketAddresses {
 
     /** Parses a literal IP address with an optional port. */
     static InetSocketAddress parseWithDefaultPort(String text, int defaultPort) {
-        if (WITH_PORT.matcher(text).matches()) {
+        if (AddressText.splitPort(text).isPresent()) {
             return parse(text);
         }
         Matcher bracketed = BRACKETED.matcher(text);

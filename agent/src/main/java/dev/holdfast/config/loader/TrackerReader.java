@@ -184,7 +184,7 @@ final class TrackerReader {
         if (!matcher.matches()) {
             throw new IllegalArgumentException(ACCEPTED_ENDPOINT);
         }
-        int port = SocketAddresses.parsePort(matcher.group(3));
+        int port = SocketAddresses.requirePort(Integer.parseInt(matcher.group(3)));
         return InetSocketAddress.createUnresolved(matcher.group(1) == null ? matcher.group(2) : matcher.group(1), port);
     }
 

@@ -3,6 +3,7 @@ package dev.holdfast.swarm.docker;
 import static dev.holdfast.swarm.docker.DockerJson.orEmpty;
 import static dev.holdfast.swarm.docker.DockerJson.text;
 
+import dev.holdfast.swarm.core.cluster.AddressText;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.github.dockerjava.api.command.InspectContainerResponse;
 import com.github.dockerjava.api.model.Container;
@@ -365,7 +366,7 @@ final class StandaloneContainers {
     private static String addressOf(JsonNode endpoint) {
         return endpoint.has("EndpointIP")
                 ? text(endpoint, "EndpointIP")
-                : text(endpoint, "IPv4Address").replaceFirst("/.*", "");
+                : AddressText.withoutPrefix(text(endpoint, "IPv4Address"));
     }
 
     /**
