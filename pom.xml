@@ -52,6 +52,7 @@
     <picocli.version>4.7.7</picocli.version>
     <!-- Must match the version that Micrometer depends on. -->
     <prometheus.version>1.10.0</prometheus.version>
+    <record-builder.version>52</record-builder.version>
     <slf4j.version>2.0.20</slf4j.version>
     <typesafe-config.version>1.4.10</typesafe-config.version>
 
@@ -245,6 +246,13 @@
       <groupId>org.jspecify</groupId>
       <artifactId>jspecify</artifactId>
     </dependency>
+    <!-- Compile time only: @RecordBuilder generates a record's builder and its "with" methods. -->
+    <dependency>
+      <groupId>io.soabase.record-builder</groupId>
+      <artifactId>record-builder-core</artifactId>
+      <version>${record-builder.version}</version>
+      <scope>provided</scope>
+    </dependency>
     <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
@@ -410,10 +418,23 @@
       <!--
         Static analysis compiles the sources a second time, so that test and package need not wait for it.
         The goal is testCompile for both, because compile would replace the module's artifact.
+        Generated code is not analyzed, and is taken from the first compilation.
       -->
       <plugin>
         <artifactId>maven-compiler-plugin</artifactId>
         <executions>
+          <execution>
+            <id>default-compile</id>
+            <configuration>
+              <annotationProcessorPaths>
+                <path>
+                  <groupId>io.soabase.record-builder</groupId>
+                  <artifactId>record-builder-processor</artifactId>
+                  <version>${record-builder.version}</version>
+                </path>
+              </annotationProcessorPaths>
+            </configuration>
+          </execution>
           <execution>
             <id>analyze-main</id>
             <phase>verify</phase>

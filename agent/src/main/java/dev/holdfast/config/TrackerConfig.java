@@ -1,5 +1,6 @@
 package dev.holdfast.config;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
 import dev.holdfast.config.script.Command;
 import dev.holdfast.config.script.UnsafeScriptPath.ScriptWritePolicy;
 import java.net.InetSocketAddress;
@@ -51,6 +52,7 @@ public sealed interface TrackerConfig {
      * @param user the user to run as; empty for the agent's own user
      * @param writers who may have write access to the program if it runs as root
      */
+    @RecordBuilder
     record ScriptConfig(
             String name,
             Command command,
@@ -62,8 +64,7 @@ public sealed interface TrackerConfig {
             boolean reverse,
             Init init,
             Optional<String> user,
-            ScriptWritePolicy writers)
-            implements TrackerConfig {
+            ScriptWritePolicy writers) implements TrackerConfig, TrackerConfigScriptConfigBuilder.With {
 
         /**
          * The state of a script when the agent starts. Leaving UP or DOWN takes {@code fall} or {@code rise} results, as
@@ -78,7 +79,7 @@ public sealed interface TrackerConfig {
 
         @Override
         public ScriptConfig withoutWeight() {
-            return new ScriptConfig(name, command, interval, timeout, rise, fall, 0, false, init, user, writers);
+            return withWeight(0).withReverse(false);
         }
     }
 
@@ -87,6 +88,7 @@ public sealed interface TrackerConfig {
      *
      * @param timeout the limit for the whole probe, including the DNS lookup, the connection and the response
      */
+    @RecordBuilder
     record CheckConfig(
             String name,
             Target target,
@@ -95,8 +97,7 @@ public sealed interface TrackerConfig {
             int rise,
             int fall,
             int weight,
-            boolean reverse)
-            implements TrackerConfig {
+            boolean reverse) implements TrackerConfig, TrackerConfigCheckConfigBuilder.With {
 
         /** The service to check. */
         public sealed interface Target {}
@@ -130,7 +131,7 @@ public sealed interface TrackerConfig {
 
         @Override
         public CheckConfig withoutWeight() {
-            return new CheckConfig(name, target, interval, timeout, rise, fall, 0, false);
+            return withWeight(0).withReverse(false);
         }
     }
 }

@@ -82,7 +82,7 @@ final class AddressReader {
             Stream.of("label", "scope", "broadcast")
                     .filter(section::has)
                     .forEach(key -> report.addFault(FaultReason.CONFLICT, section.path(key), IPV4_ONLY));
-            return Optional.of(vip.with(new AddressOptions(
+            return Optional.of(vip.withOptions(new AddressOptions(
                     device.filter(this::isOtherInterface),
                     track,
                     /* label= */ Optional.empty(),
@@ -91,7 +91,7 @@ final class AddressReader {
                     prefixRoute,
                     deprecated)));
         }
-        return Optional.of(vip.with(new AddressOptions(
+        return Optional.of(vip.withOptions(new AddressOptions(
                 device.filter(this::isOtherInterface),
                 track,
                 label,

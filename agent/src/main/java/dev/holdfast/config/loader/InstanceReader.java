@@ -1,5 +1,6 @@
 package dev.holdfast.config.loader;
 
+import dev.holdfast.vrrp.engine.spec.InstanceSpecBuilder;
 import dev.holdfast.config.InstanceConfig;
 import dev.holdfast.config.NotifyConfig;
 import dev.holdfast.config.TrackConfig;
@@ -143,7 +144,7 @@ final class InstanceReader {
                 section.readOptional("virtual-router-id", ValueType.ROUTER_ID).orElse(0);
 
         // Each step adds to the builder, and may depend on the settings of the steps before it.
-        InstanceSpec.Builder builder =
+        InstanceSpecBuilder builder =
                 InstanceSpec.builder(name, interfaceName, virtualRouterId).priority(priorityReader.read(section));
         readAddressesAndVersion(section, builder, interfaceName, defaultVersion);
         readElectionSettings(section, builder);
@@ -167,7 +168,7 @@ final class InstanceReader {
     }
 
     private void readAddressesAndVersion(
-            HoconSection section, InstanceSpec.Builder builder, String interfaceName, int defaultVersion) {
+            HoconSection section, InstanceSpecBuilder builder, String interfaceName, int defaultVersion) {
         section.requirePresent("addresses", AddressReader.ACCEPTED_ADDRESSES);
         AddressReader reader = new AddressReader(report, interfaceName);
         List<ListItem<VipAddress>> addresses = reader.read(section, "addresses");
@@ -196,7 +197,7 @@ final class InstanceReader {
                 .excludedAddresses(ListItem.values(excluded));
     }
 
-    private void readElectionSettings(HoconSection section, InstanceSpec.Builder builder) {
+    private void readElectionSettings(HoconSection section, InstanceSpecBuilder builder) {
         boolean isVersion2 = builder.build().version() == VrrpVersion.V2;
         builder.advertisementInterval(
                 section.read("advert-interval", isVersion2 ? V2_ADVERTISEMENT_INTERVAL : V3_ADVERTISEMENT_INTERVAL));
@@ -216,7 +217,7 @@ final class InstanceReader {
                 .preemptDelay(section.read("preempt-delay", ValueType.duration(Duration.ZERO, MAX_PREEMPT_DELAY)));
     }
 
-    private static void readKernelSettings(HoconSection section, InstanceSpec.Builder builder) {
+    private static void readKernelSettings(HoconSection section, InstanceSpecBuilder builder) {
         InstanceSpec spec = builder.build();
         Duration automaticLifetime =
                 InstanceSpec.automaticVipLifetime(spec.version(), spec.priority(), spec.advertisementInterval());
@@ -225,7 +226,7 @@ final class InstanceReader {
                 .followsInterface(section.read("track-interface", ValueType.BOOLEAN));
     }
 
-    private void readPacketSettings(HoconSection section, InstanceSpec.Builder builder) {
+    private void readPacketSettings(HoconSection section, InstanceSpecBuilder builder) {
         InstanceSpec spec = builder.build();
         Transport transport = transportReader.read(section, spec.family(), collectAddresses(spec));
         ProtocolOptionsReader.ProtocolOptions protocol = protocolReader.read(section);
@@ -234,9 +235,7 @@ final class InstanceReader {
         if (protocol.checks().strict()) {
             protocolReader.checkStrict(section, spec, auth.password());
         }
-        virtualMacReader
-                .read(section, spec.name(), spec.family(), spec.virtualRouterId(), transport)
-                .ifPresent(builder::virtualMac);
+        builder.virtualMac(virtualMacReader.read(section, spec.name(), spec.family(), spec.virtualRouterId(), transport));
         builder.transport(transport)
                 .rivals(protocol.rivals())
                 .receiveChecks(protocol.checks())

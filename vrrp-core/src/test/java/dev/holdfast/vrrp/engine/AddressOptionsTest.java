@@ -36,13 +36,13 @@ class AddressOptionsTest extends TwoEngines {
     }
 
     private static VipAddress onEth1() {
-        return VipAddress.parse(VIP + "/24").with(AddressOptions.none().on("eth1"));
+        return VipAddress.parse(VIP + "/24").withOptions(AddressOptions.none().on("eth1"));
     }
 
     private static VipAddress untracked() {
         AddressOptions none = AddressOptions.none();
         return VipAddress.parse(VIP + "/24")
-                .with(new AddressOptions(
+                .withOptions(new AddressOptions(
                         Optional.of("eth1"), false, none.label(), 0, none.broadcast(), true, none.deprecated()));
     }
 
@@ -57,9 +57,9 @@ class AddressOptionsTest extends TwoEngines {
     @Test
     void keepsAllOptionsAcrossRenewals() {
         VipAddress vip = VipAddress.parse(VIP + "/24")
-                .with(options(Optional.of("eth1:vip"), 253, Optional.of(IpAddress.parse("10.78.0.255")), false));
+                .withOptions(options(Optional.of("eth1:vip"), 253, Optional.of(IpAddress.parse("10.78.0.255")), false));
         VipAddress plain =
-                VipAddress.parse("10.79.0.100/24").with(options(Optional.empty(), 0, Optional.empty(), true));
+                VipAddress.parse("10.79.0.100/24").withOptions(options(Optional.empty(), 0, Optional.empty(), true));
         Engines.apply(
                         one,
                         List.of(spec().v3(TENTH)

@@ -1,5 +1,6 @@
 package dev.holdfast.vrrp.engine;
 
+import dev.holdfast.vrrp.engine.spec.InstanceSpecBuilder;
 import dev.holdfast.vrrp.engine.spec.AnnounceSpec;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec.ReceiveChecks;
@@ -196,7 +197,7 @@ public final class SpecBuilder {
     }
 
     public InstanceSpec build() {
-        InstanceSpec.Builder spec = InstanceSpec.builder(name, interfaceName, virtualRouterId)
+        InstanceSpecBuilder spec = InstanceSpec.builder(name, interfaceName, virtualRouterId)
                 .number(number)
                 .version(version)
                 .family(family)
@@ -213,7 +214,7 @@ public final class SpecBuilder {
                 .announcements(announcements);
         spec.promoteSecondaries(promoteSecondaries).followsInterface(followsInterface);
         vipLifetime.ifPresent(spec::vipLifetime);
-        virtualMac.ifPresent(transmit -> spec.virtualMac(new VirtualMac(
+        spec.virtualMac(virtualMac.map(transmit -> new VirtualMac(
                 VirtualMac.nameOf(family, virtualRouterId), VirtualMac.addressOf(family, virtualRouterId), transmit)));
         return spec.build();
     }

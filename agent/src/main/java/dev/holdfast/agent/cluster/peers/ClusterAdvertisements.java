@@ -60,12 +60,10 @@ public final class ClusterAdvertisements {
                 .map(secret -> new HmacKey(secret.advertisementKeyId(), secret.advertisementKey()))
                 .toList();
         MemberList.Signing stage = signingStage(config.peers(), list);
-        MemberList effectiveList = new MemberList(list.entries(), stage, list.addresses(), list.settings());
+        MemberList effectiveList = list.withSigning(stage);
         return new EngineSpec(
                 configured.instances().stream()
-                        .map(spec -> spec.with(
-                                transport(spec, config.node(), effectiveList),
-                                spec.hmac().or(() -> Optional.of(hmac(spec, keys, stage)))))
+                        .map(spec -> spec.withTransport(transport(spec, config.node(), effectiveList)).withHmac(spec.hmac().or(() -> Optional.of(hmac(spec, keys, stage)))))
                         .toList(),
                 configured.groups(),
                 configured.startupDelay(),

@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.cluster;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -15,13 +16,14 @@ import java.util.stream.Stream;
  * @param ipv6Address its fixed IPv6 address
  * @param settings the endpoint's other settings, such as driver options, as a JSON object of Docker's API
  */
+@RecordBuilder
 public record NetworkAttachment(
         String container,
         String network,
         List<String> aliases,
         Optional<String> ipv4Address,
         Optional<String> ipv6Address,
-        Optional<String> settings) {
+        Optional<String> settings) implements NetworkAttachmentBuilder.With {
 
     /** Creates an attachment with default settings, whose addresses Swarm chooses. */
     public NetworkAttachment(String container, String network, List<String> aliases) {
@@ -33,7 +35,7 @@ public record NetworkAttachment(
     }
 
     public NetworkAttachment withoutFixedAddresses() {
-        return new NetworkAttachment(container, network, aliases, Optional.empty(), Optional.empty(), settings);
+        return withIpv4Address(Optional.empty()).withIpv6Address(Optional.empty());
     }
 
     /** Returns whether both connect the same container to the same network. */

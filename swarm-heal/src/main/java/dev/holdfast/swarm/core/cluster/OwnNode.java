@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.cluster;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.Optional;
 
 /**
@@ -12,6 +13,7 @@ import java.util.Optional;
  * @param manager whether the node's role was manager
  * @param epoch how many forced recoveries the node's Raft state had been through when the node was listed
  */
+@RecordBuilder
 public record OwnNode(
         String id,
         Optional<ClusterFacts> cluster,
@@ -19,7 +21,7 @@ public record OwnNode(
         int port,
         boolean manager,
         long epoch,
-        Availability availability) {
+        Availability availability) implements OwnNodeBuilder.With {
 
     /** Returns the record for a node that no leader has listed yet, so that only its ID and address are known. */
     private static OwnNode unlisted(String id, Optional<String> address) {
@@ -59,10 +61,10 @@ public record OwnNode(
 
     /** Returns a copy with the ID and address that the host has received by rejoining the same Swarm. */
     public OwnNode rejoinedAs(String newId, Optional<String> newAddress) {
-        return new OwnNode(newId, cluster, newAddress, port, manager, epoch, availability);
+        return withId(newId).withAddress(newAddress);
     }
 
     public OwnNode asWorker() {
-        return new OwnNode(id, cluster, address, port, /* manager= */ false, epoch, availability);
+        return withManager(false);
     }
 }

@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.cluster;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.Comparator;
 import java.util.Map;
 import java.util.Optional;
@@ -18,6 +19,7 @@ import java.util.Set;
  * @param manager the node's entry in the Raft group, if it is a member
  * @param traits the attributes and resources that the scheduler uses
  */
+@RecordBuilder
 public record SwarmNode(
         String id,
         Optional<String> hostname,
@@ -28,7 +30,7 @@ public record SwarmNode(
         long version,
         Set<String> labels,
         Optional<Manager> manager,
-        Traits traits) {
+        Traits traits) implements SwarmNodeBuilder.With {
 
     /** The label of a node that Holdfast has drained. */
     public static final String DRAINED = "holdfast.drained";
@@ -50,8 +52,7 @@ public record SwarmNode(
 
     /** Returns a copy with another entry in the Raft group. */
     public SwarmNode withManager(Manager other) {
-        return new SwarmNode(
-                id, hostname, role, availability, state, address, version, labels, Optional.of(other), traits);
+        return withManager(Optional.of(other));
     }
 
     /** Returns whether the desired role is manager, whether or not the node is a Raft member. */

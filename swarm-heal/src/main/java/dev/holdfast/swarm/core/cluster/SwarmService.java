@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.cluster;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -23,6 +24,7 @@ import java.util.stream.Stream;
  * @param localData whether the service mounts data that exists on only one host
  * @param oneShot whether the restart policy is {@code none}, so that Swarm does not replace an ended task
  */
+@RecordBuilder
 public record SwarmService(
         String id,
         String name,
@@ -33,7 +35,7 @@ public record SwarmService(
         boolean updating,
         boolean localData,
         boolean oneShot,
-        Template template) {
+        Template template) implements SwarmServiceBuilder.With {
 
     /** The label that marks a pin. Its value is the host name in the constraint. */
     public static final String PIN_LABEL = "holdfast.pin";
@@ -231,16 +233,6 @@ public record SwarmService(
     public SwarmService toPersistentForm(boolean hasLocalData, boolean finished) {
         Map<String, String> kept = new HashMap<>(labels);
         kept.keySet().retainAll(Set.of(PIN_LABEL, UNSAVED_LABEL, ABANDON_LABEL, DATA_LABEL, ESSENTIAL_LABEL));
-        return new SwarmService(
-                id,
-                name,
-                mode,
-                kept,
-                /* ports= */ List.of(),
-                /* version= */ 0,
-                updating,
-                hasLocalData,
-                oneShot || finished,
-                template);
+        return with().labels(kept).ports(List.of()).version(0).localData(hasLocalData).oneShot(oneShot || finished).build();
     }
 }

@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.cluster;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -21,6 +22,7 @@ import java.util.stream.Collectors;
  *     timestamp of the task's replacement, even if the nodes' clocks differ
  * @param onOverlay whether the task has an address on an overlay network other than ingress
  */
+@RecordBuilder
 public record SwarmTask(
         String id,
         String serviceId,
@@ -30,7 +32,7 @@ public record SwarmTask(
         TaskState state,
         Optional<String> error,
         Instant timestamp,
-        boolean onOverlay) {
+        boolean onOverlay) implements SwarmTaskBuilder.With {
 
     /** Docker's error message for a task whose container is gone. */
     public static final String NO_CONTAINER = "No such container";
@@ -76,17 +78,9 @@ public record SwarmTask(
         return nodeId.filter(nodes::contains).isPresent();
     }
 
-    /** Returns this task with the given timestamp. */
-    public SwarmTask withTimestamp(Instant time) {
-        return time.equals(timestamp)
-                ? this
-                : new SwarmTask(id, serviceId, nodeId, slot, desiredState, state, error, time, onOverlay);
-    }
 
-    /** Returns a copy with the given state. */
-    public SwarmTask withState(TaskState actual) {
-        return new SwarmTask(id, serviceId, nodeId, slot, desiredState, actual, error, timestamp, onOverlay);
-    }
+
+
 
     /** Returns a key that a task shares with its replacements within one service. */
     public String slotKey() {

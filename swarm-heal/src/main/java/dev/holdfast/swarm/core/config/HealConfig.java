@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.config;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Duration;
 import java.util.List;
 
@@ -21,6 +22,7 @@ import java.util.List;
  * @param restartCommand the command that restarts Docker, starting with an absolute path; empty disables restarts
  * @param rejoin what a manager does after it has dropped out of the Swarm
  */
+@RecordBuilder
 public record HealConfig(
         RecoveryPolicy policy,
         Duration recoveryDelay,
@@ -31,7 +33,7 @@ public record HealConfig(
         Duration bootGrace,
         Duration patience,
         List<String> restartCommand,
-        RejoinMode rejoin) {
+        RejoinMode rejoin) implements HealConfigBuilder.With {
 
     /** The values of {@code swarm.heal.rejoin}. */
     public enum RejoinMode {
@@ -69,19 +71,7 @@ public record HealConfig(
                 RejoinMode.AUTO);
     }
 
-    HealConfig with(RecoveryPolicy newPolicy, List<Witness> newWitnesses) {
-        return new HealConfig(
-                newPolicy,
-                recoveryDelay,
-                newWitnesses,
-                fenceCheck,
-                backoffMin,
-                backoffMax,
-                bootGrace,
-                patience,
-                restartCommand,
-                rejoin);
-    }
+
 
     /** Returns the backoff after this many consecutive failures. It doubles with each one, up to the maximum. */
     public Duration backoffAfter(long failures) {

@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.config;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.net.InetAddress;
 import java.net.URI;
 import java.util.List;
@@ -16,12 +17,13 @@ import java.util.Set;
  *     address in the Swarm
  * @param vips the VIPs of all agents, which must never be advertised because they move between hosts
  */
+@RecordBuilder
 public record SwarmConfig(
         boolean enabled,
         URI dockerHost,
         Optional<InetAddress> advertiseAddress,
         HealConfig heal,
-        Set<InetAddress> vips) {
+        Set<InetAddress> vips) implements SwarmConfigBuilder.With {
 
     public static final URI DEFAULT_DOCKER_HOST = URI.create("unix:///var/run/docker.sock");
 
@@ -30,11 +32,11 @@ public record SwarmConfig(
     }
 
     public SwarmConfig withPolicy(RecoveryPolicy policy) {
-        return new SwarmConfig(enabled, dockerHost, advertiseAddress, heal.with(policy, heal.witnesses()), vips);
+        return withHeal(heal.withPolicy(policy));
     }
 
     public SwarmConfig withWitnesses(List<Witness> witnesses) {
-        return new SwarmConfig(enabled, dockerHost, advertiseAddress, heal.with(heal.policy(), witnesses), vips);
+        return withHeal(heal.withWitnesses(witnesses));
     }
 
     /** Returns the environment's {@code DOCKER_HOST}, or the default socket if it is not set. */

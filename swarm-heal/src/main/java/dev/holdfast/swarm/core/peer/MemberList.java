@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.peer;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.Optional;
@@ -32,8 +33,9 @@ import java.util.stream.Stream;
  * @param addresses the VIPs that containers may claim, including tombstones of revoked VIPs
  * @param settings the cluster-wide settings, at most one for each key
  */
+@RecordBuilder
 public record MemberList(
-        List<Member> entries, Signing signing, List<AllowedAddress> addresses, List<ClusterSetting> settings) {
+        List<Member> entries, Signing signing, List<AllowedAddress> addresses, List<ClusterSetting> settings) implements MemberListBuilder.With {
     public static final MemberList EMPTY = new MemberList(List.of(), Signing.OFF, List.of(), List.of());
 
     /**
@@ -99,10 +101,7 @@ public record MemberList(
         return withSettings(settings.stream().filter(test).toList());
     }
 
-    /** Returns a copy that has these settings instead of its own. */
-    public MemberList withSettings(List<ClusterSetting> replacements) {
-        return new MemberList(entries, signing, addresses, replacements);
-    }
+
 
     /** Increments a counter without overflowing. A faulty or malicious host may have sent the maximum value. */
     private static long increment(long counter) {
@@ -317,7 +316,7 @@ public record MemberList(
 
     /** Returns a copy at the given stage of signing, or this list if it has reached that stage already. */
     public MemberList advanceSigningTo(Signing stage) {
-        return stage.compareTo(signing) > 0 ? new MemberList(entries, stage, addresses, settings) : this;
+        return stage.compareTo(signing) > 0 ? withSigning(stage) : this;
     }
 
     /** Returns a copy that requires signed advertisements if all members send them, and otherwise this list. */

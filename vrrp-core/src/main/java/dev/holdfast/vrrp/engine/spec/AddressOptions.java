@@ -1,5 +1,6 @@
 package dev.holdfast.vrrp.engine.spec;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
 import dev.holdfast.vrrp.net.IpAddress;
 import java.util.Optional;
 
@@ -15,6 +16,7 @@ import java.util.Optional;
  * @param deprecated whether the host avoids the VIP as a source address (RFC 4862 section 5.5.4). If this is empty,
  *     only an IPv6 /128 is deprecated, as in keepalived
  */
+@RecordBuilder
 public record AddressOptions(
         Optional<String> device,
         boolean track,
@@ -22,7 +24,7 @@ public record AddressOptions(
         int scope,
         Optional<IpAddress> broadcast,
         boolean prefixRoute,
-        Optional<Boolean> deprecated) {
+        Optional<Boolean> deprecated) implements AddressOptionsBuilder.With {
     /** RT_SCOPE_UNIVERSE. */
     public static final int GLOBAL = 0;
 
@@ -36,6 +38,6 @@ public record AddressOptions(
 
     /** Returns a copy with the given device. */
     public AddressOptions on(String other) {
-        return new AddressOptions(Optional.of(other), track, label, scope, broadcast, prefixRoute, deprecated);
+        return withDevice(Optional.of(other));
     }
 }

@@ -1,5 +1,6 @@
 package dev.holdfast.vrrp.engine.spec;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
 import dev.holdfast.vrrp.election.RouterSettings;
 import dev.holdfast.vrrp.election.TimerMath;
 import dev.holdfast.vrrp.election.VrrpState;
@@ -45,6 +46,7 @@ import org.jspecify.annotations.Nullable;
  * @param number distinguishes instances that share a virtual router ID; see {@link RouterId}
  * @param virtualMac the MAC address that fails over with the VIPs, or empty to use the interface's own
  */
+@RecordBuilder
 public record InstanceSpec(
         String name,
         String interfaceName,
@@ -70,45 +72,21 @@ public record InstanceSpec(
         ReceiveChecks receiveChecks,
         boolean v3ChecksumAsV2,
         int number,
-        Optional<VirtualMac> virtualMac) {
+        Optional<VirtualMac> virtualMac) implements InstanceSpecBuilder.With {
 
     /** The automatic VIP lifetime at the default advertisement interval. */
     private static final long USUAL_VIP_LIFETIME_SECONDS = 4;
 
-    public InstanceSpec {
-        addresses = List.copyOf(addresses);
+    /** Stands for the {@link #automaticVipLifetime} in a builder, whose other settings may still change. */
+private static final Duration AUTOMATIC_VIP_LIFETIME = Duration.ofSeconds(Long.MIN_VALUE);
+
+public InstanceSpec {
+if (vipLifetime.equals(AUTOMATIC_VIP_LIFETIME)) { vipLifetime = automaticVipLifetime(version, priority, advertisementInterval); }
+addresses = List.copyOf(addresses);
         excludedAddresses = List.copyOf(excludedAddresses);
     }
 
-    /** Returns a copy with another transport and other HMAC settings. */
-    public InstanceSpec with(Transport newTransport, Optional<HmacSettings> newHmac) {
-        return new InstanceSpec(
-                name,
-                interfaceName,
-                virtualRouterId,
-                version,
-                family,
-                priority,
-                advertisementInterval,
-                downTimerAdvertisements,
-                initialState,
-                preempt,
-                preemptDelay,
-                addresses,
-                excludedAddresses,
-                newTransport,
-                authentication,
-                promoteSecondaries,
-                followsInterface,
-                vipLifetime,
-                announcements,
-                newHmac,
-                rivals,
-                receiveChecks,
-                v3ChecksumAsV2,
-                number,
-                virtualMac);
-    }
+
 
     /** Returns the virtual router's identity, which is unique on a host and independent of the instance's name. */
     public RouterId id() {
@@ -162,186 +140,20 @@ public record InstanceSpec(
         return Duration.ofSeconds(seconds < USUAL_VIP_LIFETIME_SECONDS ? seconds + 1 : seconds);
     }
 
-    /** Returns a builder with the defaults: version 2, IPv4 multicast, priority 100, a 1 s interval, and preemption. */
-    public static Builder builder(String name, String interfaceName, int virtualRouterId) {
-        return new Builder(name, interfaceName, virtualRouterId);
+    /**
+     * Returns a builder with the defaults: version 2, IPv4 multicast, priority 100, a 1 s interval, preemption, and the
+     * {@link #automaticVipLifetime}.
+     */
+    public static InstanceSpecBuilder builder(String name, String interfaceName, int virtualRouterId) {
+        return InstanceSpecBuilder.builder()
+.name(name).interfaceName(interfaceName).virtualRouterId(virtualRouterId).version(VrrpVersion.V2).family(IpFamily.IPV4).priority(100)
+.advertisementInterval(Duration.ofSeconds(1)).downTimerAdvertisements(RouterSettings.DEFAULT_DOWN_TIMER_ADVERTISEMENTS)
+.initialState(VrrpState.BACKUP).preempt(true).preemptDelay(Duration.ZERO).addresses(List.of()).excludedAddresses(List.of())
+.transport(new Transport.Multicast(Optional.empty())).authentication(new Authentication.None()).promoteSecondaries(true).followsInterface(true)
+.vipLifetime(AUTOMATIC_VIP_LIFETIME).announcements(AnnounceSpec.DEFAULT).hmac(Optional.empty()).rivals(RivalPolicy.DEFAULT).receiveChecks(ReceiveChecks.DEFAULT).virtualMac(Optional.empty());
     }
 
-    /** Builds a spec; unset values keep their defaults. The methods match the record's components. */
-    public static final class Builder {
-        private final String name;
-        private final String interfaceName;
-        private final int virtualRouterId;
-        private VrrpVersion version = VrrpVersion.V2;
-        private IpFamily family = IpFamily.IPV4;
-        private int priority = 100;
-        private Duration advertisementInterval = Duration.ofSeconds(1);
-        private int downTimerAdvertisements = RouterSettings.DEFAULT_DOWN_TIMER_ADVERTISEMENTS;
-        private VrrpState initialState = VrrpState.BACKUP;
-        private boolean preempt = true;
-        private Duration preemptDelay = Duration.ZERO;
-        private List<VipAddress> addresses = List.of();
-        private List<VipAddress> excludedAddresses = List.of();
-        private Transport transport = new Transport.Multicast(Optional.empty());
-        private Authentication authentication = new Authentication.None();
-        private Optional<HmacSettings> hmac = Optional.empty();
-        private boolean promoteSecondaries = true;
-        private boolean followsInterface = true;
-        private @Nullable Duration vipLifetime;
-        private AnnounceSpec announcements = AnnounceSpec.DEFAULT;
-        private Optional<VirtualMac> virtualMac = Optional.empty();
 
-        private RivalPolicy rivals = RivalPolicy.DEFAULT;
-        private ReceiveChecks receiveChecks = ReceiveChecks.DEFAULT;
-        private boolean v3ChecksumAsV2;
-        private int number;
-
-        private Builder(String name, String interfaceName, int virtualRouterId) {
-            this.name = name;
-            this.interfaceName = interfaceName;
-            this.virtualRouterId = virtualRouterId;
-        }
-
-        public Builder version(VrrpVersion value) {
-            version = value;
-            return this;
-        }
-
-        public Builder family(IpFamily value) {
-            family = value;
-            return this;
-        }
-
-        public Builder priority(int value) {
-            priority = value;
-            return this;
-        }
-
-        public Builder advertisementInterval(Duration value) {
-            advertisementInterval = value;
-            return this;
-        }
-
-        public Builder downTimerAdvertisements(int value) {
-            downTimerAdvertisements = value;
-            return this;
-        }
-
-        public Builder initialState(VrrpState value) {
-            initialState = value;
-            return this;
-        }
-
-        public Builder preempt(boolean value) {
-            preempt = value;
-            return this;
-        }
-
-        public Builder preemptDelay(Duration value) {
-            preemptDelay = value;
-            return this;
-        }
-
-        public Builder addresses(List<VipAddress> value) {
-            addresses = value;
-            return this;
-        }
-
-        public Builder excludedAddresses(List<VipAddress> value) {
-            excludedAddresses = value;
-            return this;
-        }
-
-        public Builder transport(Transport value) {
-            transport = value;
-            return this;
-        }
-
-        public Builder authentication(Authentication value) {
-            authentication = value;
-            return this;
-        }
-
-        public Builder hmac(Optional<HmacSettings> value) {
-            hmac = value;
-            return this;
-        }
-
-        public Builder promoteSecondaries(boolean value) {
-            promoteSecondaries = value;
-            return this;
-        }
-
-        public Builder followsInterface(boolean value) {
-            followsInterface = value;
-            return this;
-        }
-
-        /** Overrides the {@link #automaticVipLifetime}. */
-        public Builder vipLifetime(Duration value) {
-            vipLifetime = value;
-            return this;
-        }
-
-        public Builder announcements(AnnounceSpec value) {
-            announcements = value;
-            return this;
-        }
-
-        public Builder rivals(RivalPolicy value) {
-            rivals = value;
-            return this;
-        }
-
-        public Builder receiveChecks(ReceiveChecks value) {
-            receiveChecks = value;
-            return this;
-        }
-
-        public Builder v3ChecksumAsV2(boolean value) {
-            v3ChecksumAsV2 = value;
-            return this;
-        }
-
-        public Builder number(int value) {
-            number = value;
-            return this;
-        }
-
-        public Builder virtualMac(VirtualMac value) {
-            virtualMac = Optional.of(value);
-            return this;
-        }
-
-        public InstanceSpec build() {
-            return new InstanceSpec(
-                    name,
-                    interfaceName,
-                    virtualRouterId,
-                    version,
-                    family,
-                    priority,
-                    advertisementInterval,
-                    downTimerAdvertisements,
-                    initialState,
-                    preempt,
-                    preemptDelay,
-                    addresses,
-                    excludedAddresses,
-                    transport,
-                    authentication,
-                    promoteSecondaries,
-                    followsInterface,
-                    vipLifetime != null ? vipLifetime : automaticVipLifetime(version, priority, advertisementInterval),
-                    announcements,
-                    hmac,
-                    rivals,
-                    receiveChecks,
-                    v3ChecksumAsV2,
-                    number,
-                    virtualMac);
-        }
-    }
 
     /**
      * How a MASTER responds to another MASTER's advertisements; see {@link dev.holdfast.vrrp.election.RouterSettings}.

@@ -1,5 +1,6 @@
 package dev.holdfast.vrrp.engine.spec;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.net.IpFamily;
 import dev.holdfast.vrrp.net.IpPrefix;
@@ -12,7 +13,8 @@ import java.util.stream.Stream;
  *
  * @param prefixLength 0..32, or 0..128 for IPv6
  */
-public record VipAddress(IpAddress address, int prefixLength, AddressOptions options) {
+@RecordBuilder
+public record VipAddress(IpAddress address, int prefixLength, AddressOptions options) implements VipAddressBuilder.With {
     private static final int IPV6_HOST = 128;
 
     public VipAddress {
@@ -45,10 +47,7 @@ public record VipAddress(IpAddress address, int prefixLength, AddressOptions opt
         this(address, prefixLength, AddressOptions.none());
     }
 
-    /** Returns a copy with other options. */
-    public VipAddress with(AddressOptions other) {
-        return new VipAddress(address, prefixLength, other);
-    }
+
 
     /** Returns whether the host should avoid this VIP as a source address. */
     public boolean isDeprecated() {

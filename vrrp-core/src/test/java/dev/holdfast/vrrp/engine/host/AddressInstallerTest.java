@@ -200,7 +200,7 @@ class AddressInstallerTest {
         int eth1 = 4;
         IpAddress broadcast = IpAddress.parse("10.77.1.255");
         VipAddress vip = VipAddress.parse("10.77.1.100/24")
-                .with(new AddressOptions(
+                .withOptions(new AddressOptions(
                         Optional.of("eth1"),
                         true,
                         Optional.of("eth1:vip"),
@@ -227,7 +227,7 @@ class AddressInstallerTest {
     @Test
     void missingDeviceFailsOnlyItsAddresses() {
         VipAddress elsewhere =
-                VipAddress.parse("10.77.1.100/24").with(AddressOptions.none().on("eth1"));
+                VipAddress.parse("10.77.1.100/24").withOptions(AddressOptions.none().on("eth1"));
         AddressInstaller.Outcome outcome = installer.acquire(
                 vip -> vip.equals(elsewhere) ? 0 : ETH0, List.of(elsewhere, VIP.getFirst()), LIFETIME);
         assertThat(outcome.failed())
@@ -241,7 +241,7 @@ class AddressInstallerTest {
         // Before Linux 5.18, the kernel does not record who added an address.
         givenAddress("10.77.0.11", 24, 0);
         VipAddress vip =
-                VipAddress.parse("10.77.0.11/24").with(AddressOptions.none().on("eth1"));
+                VipAddress.parse("10.77.0.11/24").withOptions(AddressOptions.none().on("eth1"));
         installer.release(_ -> ETH0, List.of(vip), false);
         assertThat(calls).containsExactly("remove 10.77.0.11/24");
     }
@@ -251,7 +251,7 @@ class AddressInstallerTest {
         VipAddress host = VipAddress.parse("fd00:77::100");
         AddressOptions none = AddressOptions.none();
         assertThat(host.isDeprecated()).isTrue();
-        assertThat(host.with(new AddressOptions(
+        assertThat(host.withOptions(new AddressOptions(
                                 none.device(), true, none.label(), 0, none.broadcast(), true, Optional.of(false)))
                         .isDeprecated())
                 .isFalse();

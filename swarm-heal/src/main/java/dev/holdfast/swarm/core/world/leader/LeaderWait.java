@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.world.leader;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.Witness;
@@ -36,13 +37,14 @@ import java.util.Optional;
  * @param newerState evidence that another node has newer Raft state. It is kept until there is a leader again, because
  *     the agent that supplied it may become unreachable
  */
+@RecordBuilder
 public record LeaderWait(
         Timestamp since,
         boolean hadLeader,
         boolean leaderLost,
         DockerStartup startup,
         Optional<Timestamp> cutOffSince,
-        Optional<NewerStateEvidence> newerState) {
+        Optional<NewerStateEvidence> newerState) implements LeaderWaitBuilder.With {
     /** Two agents may notice the same loss of the leader this far apart. */
     public static final Duration MAX_DETECTION_SKEW = SwarmSnapshot.MAX_AGE.multipliedBy(2);
 
@@ -83,17 +85,10 @@ public record LeaderWait(
         }
         // While Docker is down, starting or electing, it is unknown whether there is a leader.
         if (snapshot.state() != SwarmState.NO_LEADER) {
-            return new LeaderWait(
-                    since, hadLeader, leaderLost, startup.update(snapshot, world), cutOffSince, newerState);
+            return withStartup(startup.update(snapshot, world));
         }
 
-        return new LeaderWait(
-                hasLeaderElsewhere(world) ? world.now() : since,
-                hadLeader,
-                /* leaderLost= */ true,
-                startup.update(snapshot, world),
-                cutOffSince,
-                NewerStateEvidence.find(world).or(() -> newerState));
+        return with().since(hasLeaderElsewhere(world) ? world.now() : since).leaderLost(true).startup(startup.update(snapshot, world)).newerState(NewerStateEvidence.find(world).or(() -> newerState)).build();
     }
 
     private static boolean hasLeaderElsewhere(World world) {
@@ -105,12 +100,12 @@ public record LeaderWait(
 
     private LeaderWait withWitnessResult(Timestamp probedAt, World world) {
         if (!reachesAllWitnesses(world)) {
-            return withTimers(since, Optional.of(cutOffSince.orElse(probedAt)));
+            return withCutOffSince(Optional.of(cutOffSince.orElse(probedAt)));
         }
         // An interruption shorter than MIN_OUTAGE is probably just a lost packet, and does not restart the timer.
         boolean regainedNetwork =
                 cutOffSince.isPresent() && cutOffSince.get().hasReachedAge(ProbeHistory.MIN_OUTAGE, probedAt);
-        return withTimers(regainedNetwork ? world.now() : since, /* newCutOffSince= */ Optional.empty());
+        return withSince(regainedNetwork ? world.now() : since).withCutOffSince(Optional.empty());
     }
 
     /** Returns whether all witnesses respond. A witness without a result yet does not change the previous answer. */
@@ -122,7 +117,5 @@ public record LeaderWait(
                         .orElse(reachedAllBefore));
     }
 
-    private LeaderWait withTimers(Timestamp newSince, Optional<Timestamp> newCutOffSince) {
-        return new LeaderWait(newSince, hadLeader, leaderLost, startup, newCutOffSince, newerState);
-    }
+
 }

@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.world.leader;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.ProbeOutcome;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
@@ -32,11 +33,12 @@ import java.util.Set;
  * @param partitionFoundByThisRun whether such advertisements have arrived since the agent started, as opposed to the
  *     router being remembered from an earlier run
  */
+@RecordBuilder
 public record ProbeHistory(
         Map<Endpoint, ManagerHistory> managers,
         Set<Route> provenDetours,
         Optional<Timestamp> oneWayPartitionAt,
-        boolean partitionFoundByThisRun) {
+        boolean partitionFoundByThisRun) implements ProbeHistoryBuilder.With {
     public static final ProbeHistory EMPTY = new ProbeHistory(Map.of(), Set.of(), Optional.empty(), false);
 
     /** The shortest gap that counts as an outage. It is longer than the gap that a lost packet causes. */
@@ -149,8 +151,7 @@ public record ProbeHistory(
 
     private ProbeHistory withOneWayPartition(OneWayPartition.UnreachableRouters routers, Timestamp at) {
         boolean advertisementsArriveNow = !routers.advertising().isEmpty();
-        return new ProbeHistory(
-                managers, provenDetours, Optional.of(at), partitionFoundByThisRun || advertisementsArriveNow);
+        return withOneWayPartitionAt(Optional.of(at)).withPartitionFoundByThisRun(partitionFoundByThisRun || advertisementsArriveNow);
     }
 
     private ProbeHistory withDetourIfProven(ProbeResult probe) {
@@ -159,7 +160,7 @@ public record ProbeHistory(
         }
         Set<Route> detours = new HashSet<>(provenDetours);
         detours.add(probe.detour().get());
-        return new ProbeHistory(managers, Set.copyOf(detours), oneWayPartitionAt, partitionFoundByThisRun);
+        return withProvenDetours(Set.copyOf(detours));
     }
 
     private ProbeHistory withProbe(Endpoint manager, ProbeResult probe, Timestamp at) {
@@ -170,7 +171,7 @@ public record ProbeHistory(
         next.put(
                 manager,
                 managers.getOrDefault(manager, ManagerHistory.NEVER_PROBED).update(probe, overUnprovenDetour, at));
-        return withManagers(next);
+        return withManagers(Collections.unmodifiableMap(next));
     }
 
     private ProbeHistory retainProbedManagers(Set<Query.Key> activeQueries, World world) {
@@ -178,11 +179,8 @@ public record ProbeHistory(
         Map<Endpoint, ManagerHistory> next = new HashMap<>(managers);
         next.keySet()
                 .removeIf(manager -> leaderIsBack || !activeQueries.contains(new Query.ProbeManager(manager).key()));
-        return withManagers(next);
+        return withManagers(Collections.unmodifiableMap(next));
     }
 
-    private ProbeHistory withManagers(Map<Endpoint, ManagerHistory> next) {
-        return new ProbeHistory(
-                Collections.unmodifiableMap(next), provenDetours, oneWayPartitionAt, partitionFoundByThisRun);
-    }
+
 }

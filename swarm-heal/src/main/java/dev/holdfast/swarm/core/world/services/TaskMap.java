@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.world.services;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.Collection;
 import dev.holdfast.swarm.core.cluster.Availability;
 import dev.holdfast.swarm.core.cluster.DataLocation;
@@ -87,6 +88,7 @@ public record TaskMap(
      * @param drainedSince when the node was drained; empty unless it is drained
      * @param downSince when the leader first listed the node as not ready; empty while it is ready
      */
+    @RecordBuilder
     public record Node(
             String id,
             String host,
@@ -95,7 +97,7 @@ public record TaskMap(
             boolean active,
             Instant firstListedAt,
             Optional<Instant> drainedSince,
-            Optional<Instant> downSince) {
+            Optional<Instant> downSince) implements TaskMapNodeBuilder.With {
 
         /**
          * Returns whether two different hosts share a name. A host that rejoins at a new address also has two entries,
@@ -118,7 +120,7 @@ public record TaskMap(
         }
 
         private Node namedById() {
-            return new Node(id, id, address, version, active, firstListedAt, drainedSince, downSince);
+            return withHost(id);
         }
     }
 
