@@ -1,9 +1,5 @@
 package dev.holdfast.agent;
 
-import dev.holdfast.swarm.loop.Reconciler;
-import org.slf4j.LoggerFactory;
-import dev.holdfast.swarm.core.plan.Plan;
-import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.agent.cluster.AddressFollower;
 import dev.holdfast.agent.cluster.PeerChannelWiring;
 import dev.holdfast.agent.cluster.heal.CurrentReconciler;
@@ -11,12 +7,16 @@ import dev.holdfast.agent.failover.track.LatestSwarmSnapshot;
 import dev.holdfast.agent.monitoring.metrics.AgentTimers;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.gate.Round;
+import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.recovery.Recovery;
+import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.world.actions.ActionHistory;
 import dev.holdfast.swarm.core.world.nodes.DifferentSwarm;
 import dev.holdfast.swarm.core.world.traffic.AddressTracking;
 import dev.holdfast.swarm.loop.HealListener;
+import dev.holdfast.swarm.loop.Reconciler;
 import java.util.Optional;
+import org.slf4j.LoggerFactory;
 
 /**
  * Forwards the events of the reconciler, the control loop of self-healing, to the rest of the agent: Swarm snapshots to

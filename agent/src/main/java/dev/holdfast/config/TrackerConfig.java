@@ -1,8 +1,8 @@
 package dev.holdfast.config;
 
-import io.soabase.recordbuilder.core.RecordBuilder;
 import dev.holdfast.config.script.Command;
 import dev.holdfast.config.script.UnsafeScriptPath.ScriptWritePolicy;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.time.Duration;
@@ -64,7 +64,8 @@ public sealed interface TrackerConfig {
             boolean reverse,
             Init init,
             Optional<String> user,
-            ScriptWritePolicy writers) implements TrackerConfig, TrackerConfigScriptConfigBuilder.With {
+            ScriptWritePolicy writers)
+            implements TrackerConfig, TrackerConfigScriptConfigBuilder.With {
 
         /**
          * The state of a script when the agent starts. Leaving UP or DOWN takes {@code fall} or {@code rise} results, as
@@ -97,7 +98,8 @@ public sealed interface TrackerConfig {
             int rise,
             int fall,
             int weight,
-            boolean reverse) implements TrackerConfig, TrackerConfigCheckConfigBuilder.With {
+            boolean reverse)
+            implements TrackerConfig, TrackerConfigCheckConfigBuilder.With {
 
         /** The service to check. */
         public sealed interface Target {}

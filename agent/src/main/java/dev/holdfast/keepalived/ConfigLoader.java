@@ -68,10 +68,10 @@ public final class ConfigLoader {
         }
         String firstWord = line.split("[\\s{]", 2)[0];
         if (firstWord.startsWith("holdfast")) {
-// Spare the usual configuration the time that loading the keywords takes.
-return false;
-}
-// Both formats have the keyword "include".
+            // Spare the usual configuration the time that loading the keywords takes.
+            return false;
+        }
+        // Both formats have the keyword "include".
         return Keywords.find(Keywords.Block.TOP, firstWord)
                 .filter(keyword -> !keyword.name().equals("include"))
                 .isPresent();

@@ -100,8 +100,9 @@ public final class KeepalivedImporter {
 
     private static ConversionResult convert(
             Path file, String text, String configId, BiFunction<String, Optional<String>, Optional<String>> cannotRun) {
-        Optional<String> scriptUser =
-                Optional.of(ImportContext.DEFAULT_SCRIPT_USER).filter(Host.ofThisHost()::hasUser);
+        Optional<String> scriptUser = Host.ofThisHost().hasUser(ImportContext.DEFAULT_SCRIPT_USER)
+                ? Optional.of(ImportContext.DEFAULT_SCRIPT_USER)
+                : Optional.empty();
         return ConversionResult.of(
                 file.toString(),
                 text,

@@ -209,7 +209,7 @@ final class ValueParser {
                     text + (effective.isEmpty() ? " is ignored" : " means " + effective)
                             + ", as in keepalived, which accepts " + range.min() + " to " + range.max());
         }
-        return Optional.of(effective).filter(number -> !number.isEmpty());
+        return effective.isEmpty() ? Optional.empty() : Optional.of(effective);
     }
 
     /**

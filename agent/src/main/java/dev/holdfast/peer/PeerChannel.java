@@ -156,7 +156,7 @@ public final class PeerChannel implements AutoCloseable {
     /** Finds a client for the named peer, and prefers a connected one. */
     private synchronized Optional<PeerClient> findClient(String name) {
         return clients.values().stream()
-                .filter(client -> client.name().equals(Optional.of(name)))
+                .filter(client -> client.isNamed(name))
                 .max(Comparator.comparing(PeerClient::isConnected));
     }
 

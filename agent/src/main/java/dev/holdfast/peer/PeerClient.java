@@ -355,4 +355,9 @@ final class PeerClient implements AutoCloseable {
         }
         connectionsByName.release(this);
     }
+
+    /** Returns whether the peer is known to have this name. */
+    boolean isNamed(String candidate) {
+        return name().equals(Optional.of(candidate));
+    }
 }

@@ -9,7 +9,6 @@ import dev.holdfast.agent.runtime.ControlException;
 import dev.holdfast.config.AlertsConfig;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParseResult;
 
@@ -52,7 +51,7 @@ record AlertsTestCommand(Output output) implements Subcommand {
                         + result.failure().get());
                 result.output().forEach(output.err()::println);
             }
-            if (result.format().equals(Optional.of(AlertsConfig.Format.JSON.label()))) {
+            if (result.format().orElse("").equals(AlertsConfig.Format.JSON.label())) {
                 output.out()
                         .println(
                                 "If the receiver is ntfy, append #format=ntfy to the URL. If it is Mattermost, append #format=slack.");

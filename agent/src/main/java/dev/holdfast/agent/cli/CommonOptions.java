@@ -38,7 +38,8 @@ final class CommonOptions {
 
     /** Returns the first positional argument, unless it was omitted or is an empty string. */
     static Optional<String> optionalArgument(ParseResult parsed) {
-        return Optional.of(parsed.matchedPositionalValue(0, "")).filter(value -> !value.isEmpty());
+        String value = parsed.matchedPositionalValue(0, "");
+        return value.isEmpty() ? Optional.empty() : Optional.of(value);
     }
 
     static OptionSpec option(String name, String label, String description) {

@@ -58,7 +58,8 @@ final class ConfigFileOptions {
     }
 
     private static Optional<String> findConfigId(ParseResult parsed) {
-        return Optional.of(parsed.matchedOptionValue(CONFIG_ID, "")).filter(id -> !id.isEmpty());
+        String id = parsed.matchedOptionValue(CONFIG_ID, "");
+        return id.isEmpty() ? Optional.empty() : Optional.of(id);
     }
 
     /** Returns the file given on the command line, or the default file. */

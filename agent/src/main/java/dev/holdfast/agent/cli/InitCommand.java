@@ -349,8 +349,9 @@ record InitCommand(Output output, Path keepalivedConf) implements Subcommand {
 
     /** Returns whether this process can create a configuration that persists, and prints the reason if it cannot. */
     static boolean checkContainer(Output output, Path file) {
-        Optional<Path> directory =
-                Optional.ofNullable(file.toAbsolutePath().getParent()).filter(_ -> !file.equals(STDOUT));
+        Optional<Path> directory = file.equals(STDOUT)
+                ? Optional.empty()
+                : Optional.ofNullable(file.toAbsolutePath().getParent());
         return output.reportContainer(ContainerSetup.inspect(dockerHost())
                 .map(container -> container.checkForWriting(HoconLoader.kernelHostName(), directory))
                 .orElse(List.of()));

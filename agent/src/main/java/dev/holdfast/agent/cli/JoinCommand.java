@@ -1,6 +1,5 @@
 package dev.holdfast.agent.cli;
 
-import dev.holdfast.swarm.core.cluster.AddressText;
 import dev.holdfast.agent.api.control.RunDir;
 import dev.holdfast.agent.cli.init.ConfigDraft;
 import dev.holdfast.agent.cli.init.InitDefaults;
@@ -24,6 +23,7 @@ import dev.holdfast.keepalived.ConfigLoader;
 import dev.holdfast.peer.ClusterSecret;
 import dev.holdfast.peer.PeerChannel;
 import dev.holdfast.peer.net.SocketAddresses;
+import dev.holdfast.swarm.core.cluster.AddressText;
 import dev.holdfast.swarm.core.peer.Member;
 import dev.holdfast.swarm.core.peer.MemberList;
 import dev.holdfast.swarm.core.peer.PeerReply;
@@ -38,8 +38,6 @@ import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.util.List;
 import java.util.Optional;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
@@ -304,8 +302,8 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
     /** Parses {@code HOST}, {@code HOST:PORT} or {@code [IPV6]:PORT}. */
     private static InetSocketAddress parseAddress(String text) throws InitRefusedException {
         InetSocketAddress address = AddressText.splitPort(text)
-.map(parts -> new InetSocketAddress(parts.host(), parts.port()))
-.orElseGet(() -> new InetSocketAddress(text, PeersConfig.DEFAULT_PORT));
+                .map(parts -> new InetSocketAddress(parts.host(), parts.port()))
+                .orElseGet(() -> new InetSocketAddress(text, PeersConfig.DEFAULT_PORT));
         if (address.isUnresolved()) {
             throw new InitRefusedException(
                     InitRefusal.UNREACHABLE, "ADDRESS is neither an IP address nor a host name that can be resolved");

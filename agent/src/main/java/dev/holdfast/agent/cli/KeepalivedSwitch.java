@@ -1,13 +1,12 @@
 package dev.holdfast.agent.cli;
 
 import dev.holdfast.swarm.host.Tool;
-import java.util.concurrent.TimeoutException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.stream.Stream;
+import java.util.concurrent.TimeoutException;
 
 /**
  * Stops and disables keepalived's systemd service, and enables and starts Holdfast's. {@link InitCommand} offers
@@ -75,8 +74,9 @@ record KeepalivedSwitch(Output output, Systemctl systemctl) {
             return false;
         }
         List<String> command = List.of(("systemctl --no-ask-password " + arguments).split(" "));
-try { return Tool.run(command, Tool.Capture.NOTHING, SYSTEMCTL_TIMEOUT).status() == 0;
-} catch (IOException | TimeoutException e) {
+        try {
+            return Tool.run(command, Tool.Capture.NOTHING, SYSTEMCTL_TIMEOUT).status() == 0;
+        } catch (IOException | TimeoutException e) {
             return false;
         }
     }

@@ -23,10 +23,14 @@ interface Terminal {
         }
 
         @Override
-        public Optional<String> ask(String question) { return Optional.empty(); }
+        public Optional<String> ask(String question) {
+            return Optional.empty();
+        }
 
-@Override
-public Optional<String> askSecret(String question) { return Optional.empty(); }
+        @Override
+        public Optional<String> askSecret(String question) {
+            return Optional.empty();
+        }
 
         @Override
         public boolean sleep(Duration duration) {

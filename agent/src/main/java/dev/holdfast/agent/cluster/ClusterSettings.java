@@ -1,6 +1,5 @@
 package dev.holdfast.agent.cluster;
 
-import dev.holdfast.swarm.core.peer.ClusterSetting;
 import dev.holdfast.agent.cluster.peers.ClusterIdentity;
 import dev.holdfast.agent.cluster.peers.Membership;
 import dev.holdfast.agent.findings.Finding;
@@ -9,6 +8,7 @@ import dev.holdfast.agent.runtime.text.HostCommands;
 import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.config.loader.EffectiveSettings;
 import dev.holdfast.peer.ClusterSecret;
+import dev.holdfast.swarm.core.peer.ClusterSetting;
 import dev.holdfast.swarm.core.peer.MemberList;
 import dev.holdfast.swarm.core.peer.SettingKey;
 import dev.holdfast.swarm.host.StateDirectory;
@@ -52,20 +52,25 @@ public final class ClusterSettings {
 
     /** Applies a new configuration file, at startup and at each reload. */
     public synchronized void apply(HoldfastConfig next) {
-        boolean initialPolicyEdited = !next.local().initialPolicy().equals(config.local().initialPolicy());
-config = next;
-Optional<String> earlierWarning = Optional.ofNullable(applied).flatMap(ClusterSettings::findPolicyWarning);
+        boolean initialPolicyEdited =
+                !next.local().initialPolicy().equals(config.local().initialPolicy());
+        config = next;
+        Optional<String> earlierWarning = Optional.ofNullable(applied).flatMap(ClusterSettings::findPolicyWarning);
         applied = current();
         Optional<String> warning = findPolicyWarning(applied);
         // An operator who has replaced the initial policy with "holdfast set" expects it to be out of effect.
-if (!warning.equals(earlierWarning) && (initialPolicyEdited || !wasPolicySetByOperator())) {
+        if (!warning.equals(earlierWarning) && (initialPolicyEdited || !wasPolicySetByOperator())) {
             warning.ifPresent(LOG::warn);
         }
-        listener.accept(applied); }
+        listener.accept(applied);
+    }
 
-private boolean wasPolicySetByOperator() {
-return memberList().setting(SettingKey.POLICY).filter(ClusterSetting::wasSetByOperator).isPresent();
-}
+    private boolean wasPolicySetByOperator() {
+        return memberList()
+                .setting(SettingKey.POLICY)
+                .filter(ClusterSetting::wasSetByOperator)
+                .isPresent();
+    }
 
     /**
      * Returns a warning if the initial policy in this host's configuration is not the policy in effect. The initial

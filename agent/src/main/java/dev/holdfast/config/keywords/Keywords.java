@@ -1,18 +1,10 @@
 package dev.holdfast.config.keywords;
 
-import static dev.holdfast.config.keywords.Keywords.Block.AUTHENTICATION;
-import static dev.holdfast.config.keywords.Keywords.Block.AUTH_HMAC;
-import static dev.holdfast.config.keywords.Keywords.Block.GARP_GROUP;
-import static dev.holdfast.config.keywords.Keywords.Block.GLOBAL_DEFS;
 import static dev.holdfast.config.keywords.Keywords.Block.TOP;
-import static dev.holdfast.config.keywords.Keywords.Block.TRACK_GROUP;
-import static dev.holdfast.config.keywords.Keywords.Block.VRRP_INSTANCE;
-import static dev.holdfast.config.keywords.Keywords.Block.VRRP_SCRIPT;
-import static dev.holdfast.config.keywords.Keywords.Block.VRRP_SYNC_GROUP;
 
-import com.typesafe.config.ConfigResolveOptions;
-import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
+import com.typesafe.config.ConfigResolveOptions;
 import dev.holdfast.config.report.Suggestions;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -63,10 +55,12 @@ public final class Keywords {
      */
     public record Keyword(Block block, String name, Outcome outcome, String note) {}
 
-    private static final Config FILE = ConfigFactory.parseResources(Keywords.class, "keywords.conf").resolve(ConfigResolveOptions.noSystem());
+    private static final Config FILE =
+            ConfigFactory.parseResources(Keywords.class, "keywords.conf").resolve(ConfigResolveOptions.noSystem());
 
     private static final Set<String> NESTED_BLOCKS = Set.copyOf(FILE.getStringList("nested-blocks"));
-    private static final List<Keyword> TABLE = Stream.of(Block.values()).flatMap(Keywords::read).toList();
+    private static final List<Keyword> TABLE =
+            Stream.of(Block.values()).flatMap(Keywords::read).toList();
     private static final Map<String, List<Keyword>> BY_NAME =
             TABLE.stream().collect(Collectors.groupingBy(Keyword::name));
     private static final Map<Block, List<String>> NAMES = TABLE.stream()

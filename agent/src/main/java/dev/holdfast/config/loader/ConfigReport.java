@@ -52,7 +52,8 @@ final class ConfigReport {
      * @param accepted describes what would be valid instead
      */
     void addFault(FaultReason reason, String key, String value, String accepted) {
-        addFault(reason, key, Optional.of(sanitize(value)).filter(text -> !text.isEmpty()), accepted);
+        String shown = sanitize(value);
+        addFault(reason, key, shown.isEmpty() ? Optional.empty() : Optional.of(shown), accepted);
     }
 
     /** Reports an error without showing a value. */

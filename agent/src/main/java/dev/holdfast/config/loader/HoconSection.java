@@ -301,7 +301,7 @@ final class HoconSection {
         }
         if (!(value.get() instanceof ConfigList list)) {
             String advice = "; write the list in brackets, " + key + " = [ ... ]";
-reportWrongType(path(key), value.get(), hideValues, accepted + advice);
+            reportWrongType(path(key), value.get(), hideValues, accepted + advice);
             return List.of();
         }
         List<ListItem<T>> items = new ArrayList<>();

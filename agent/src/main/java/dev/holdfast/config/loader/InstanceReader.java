@@ -1,6 +1,5 @@
 package dev.holdfast.config.loader;
 
-import dev.holdfast.vrrp.engine.spec.InstanceSpecBuilder;
 import dev.holdfast.config.InstanceConfig;
 import dev.holdfast.config.NotifyConfig;
 import dev.holdfast.config.TrackConfig;
@@ -12,6 +11,7 @@ import dev.holdfast.config.report.ConfigWarning.WarningReason;
 import dev.holdfast.config.text.Durations;
 import dev.holdfast.vrrp.election.VrrpState;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
+import dev.holdfast.vrrp.engine.spec.InstanceSpecBuilder;
 import dev.holdfast.vrrp.engine.spec.LinkAddress;
 import dev.holdfast.vrrp.engine.spec.LinkDelay;
 import dev.holdfast.vrrp.engine.spec.Transport;
@@ -235,7 +235,8 @@ final class InstanceReader {
         if (protocol.checks().strict()) {
             protocolReader.checkStrict(section, spec, auth.password());
         }
-        builder.virtualMac(virtualMacReader.read(section, spec.name(), spec.family(), spec.virtualRouterId(), transport));
+        builder.virtualMac(
+                virtualMacReader.read(section, spec.name(), spec.family(), spec.virtualRouterId(), transport));
         builder.transport(transport)
                 .rivals(protocol.rivals())
                 .receiveChecks(protocol.checks())

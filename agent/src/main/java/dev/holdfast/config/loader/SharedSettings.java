@@ -192,9 +192,11 @@ public final class SharedSettings {
 
     /** Returns a host's entry in the {@code priorities} map of a VRRP instance, if there is one. */
     public Optional<Integer> priorityOf(String instance, String node) {
-        return Optional.of(instancePath(instance, "priorities." + ConfigUtil.joinPath(node)))
-                .filter(settings::hasPath)
-                .map(path -> PriorityReader.PRIORITY.parse("priority", settings.getString(path)));
+        String path = instancePath(instance, "priorities." + ConfigUtil.joinPath(node));
+        if (!settings.hasPath(path)) {
+            return Optional.empty();
+        }
+        return Optional.of(PriorityReader.PRIORITY.parse("priority", settings.getString(path)));
     }
 
     /** Returns a copy in which a VRRP instance has this host's interface, priority and unicast peers. */

@@ -18,17 +18,16 @@ final class SocketAddresses {
 
     static final int MAX_PORT = 65_535;
 
-    
-
     private static final Pattern BRACKETED = Pattern.compile("\\[([^\\]]+)\\]");
 
     private SocketAddresses() {}
 
     /** Parses a literal IP address with a mandatory port. */
     static InetSocketAddress parse(String text) {
-        AddressText.HostAndPort parts = AddressText.splitPort(text).orElseThrow(() -> new IllegalArgumentException(text));
-int port = requirePort(parts.port());
-return new InetSocketAddress(IpAddress.parse(parts.host()).toInetAddress(), port);
+        AddressText.HostAndPort parts =
+                AddressText.splitPort(text).orElseThrow(() -> new IllegalArgumentException(text));
+        int port = requirePort(parts.port());
+        return new InetSocketAddress(IpAddress.parse(parts.host()).toInetAddress(), port);
     }
 
     static int requirePort(int port) {

@@ -42,7 +42,8 @@ public record ConfigFault(
      * password.
      */
     public String location() {
-        return position.withKey(key.filter(_ -> reason != FaultReason.UNKNOWN_KEY && reason != FaultReason.SYNTAX));
+        boolean keyMayBeSecret = reason == FaultReason.UNKNOWN_KEY || reason == FaultReason.SYNTAX;
+        return position.withKey(keyMayBeSecret ? Optional.empty() : key);
     }
 
     @Override

@@ -172,7 +172,7 @@ final class ScriptScanner {
                 heredocDelimiter = findHeredocDelimiter(line, text);
                 heredocIsMessage = MESSAGING_COMMAND.matcher(line).find()
                         || CAT_TO_TERMINAL.matcher(line).find();
-            } else if (heredocDelimiter.equals(Optional.of(line.strip()))) {
+            } else if (heredocDelimiter.isPresent() && heredocDelimiter.get().equals(line.strip())) {
                 heredocDelimiter = Optional.empty();
             } else if (!heredocIsMessage) {
                 scanForeignLine(location, line);

@@ -61,13 +61,13 @@ class InitCommandTest {
             return false;
         }
 
-            @Override
-    public Optional<String> askSecret(String question) {
-        return ask(question);
-    }
+        @Override
+        public Optional<String> askSecret(String question) {
+            return ask(question);
+        }
 
-@Override
-public Optional<String> ask(String question) {
+        @Override
+        public Optional<String> ask(String question) {
             questions.add(question);
             return Optional.ofNullable(answers.poll());
         }

@@ -155,13 +155,13 @@ class StatusAndHealCommandsTest {
             return true;
         }
 
-            @Override
-    public Optional<String> askSecret(String question) {
-        return ask(question);
-    }
+        @Override
+        public Optional<String> askSecret(String question) {
+            return ask(question);
+        }
 
-@Override
-public Optional<String> ask(String question) {
+        @Override
+        public Optional<String> ask(String question) {
             return input;
         }
 

@@ -23,7 +23,7 @@ import java.util.Set;
  * a manager of a Swarm that has one.
  *
  * <p>A method that changes something returns an {@code ApiReply<String>}. Unless the method documents it, the string is
- * only a placeholder ("done"). 
+ * only a placeholder ("done").
  */
 public interface ServiceGateway {
 

@@ -64,8 +64,10 @@ final class DaemonInspector {
         if (!own.returnsWithDocker()) {
             return Optional.of("the agent's container was not started with --restart always");
         }
-        return Optional.of("the image of the agent's container no longer exists")
-                .filter(_ -> own.lacksImage());
+        if (own.lacksImage()) {
+            return Optional.of("the image of the agent's container no longer exists");
+        }
+        return Optional.empty();
     }
 
     private ApiReply<String> readVersion() {
@@ -161,7 +163,7 @@ final class DaemonInspector {
         if (refused.isRefusedWith("Invalid container name")) {
             acceptedLogRequest = container;
         }
-        return Optional.of(refused.message()).filter(LOG_ERROR.asPredicate());
+        return LOG_ERROR.matcher(refused.message()).find() ? Optional.of(refused.message()) : Optional.empty();
     }
 
     private static boolean isBefore23(String version) {

@@ -1,7 +1,7 @@
 package dev.holdfast.swarm.docker;
 
-import dev.holdfast.swarm.host.Tool;
 import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.host.Tool;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;

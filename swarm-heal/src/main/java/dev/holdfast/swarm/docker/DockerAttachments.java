@@ -75,7 +75,7 @@ record DockerAttachments(DockerApi api) {
                 endpoint.path("Aliases").valueStream().map(JsonNode::asText).toList(),
                 nonEmpty(text(fixed, "IPv4Address")),
                 nonEmpty(text(fixed, "IPv6Address")),
-                Optional.of(settings.toString()).filter(_ -> !settings.isEmpty()));
+                settings.isEmpty() ? Optional.empty() : Optional.of(settings.toString()));
     }
 
     /** Connects the container to its network. If a fixed address is in use, this fails after 20 seconds. */

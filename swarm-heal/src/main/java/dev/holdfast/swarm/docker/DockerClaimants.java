@@ -261,7 +261,8 @@ final class DockerClaimants {
     }
 
     private static boolean isIngress(DockerApi api, String network) {
-        return api.get("/networks/" + network, JsonNode.class) instanceof ApiReply.Ok<JsonNode>(var found) && found.path("Ingress").asBoolean();
+        return api.get("/networks/" + network, JsonNode.class) instanceof ApiReply.Ok<JsonNode>(var found)
+                && found.path("Ingress").asBoolean();
     }
 
     private static List<Claimant.Binding> bindings(LabeledContainer container) {

@@ -1,10 +1,10 @@
 package dev.holdfast.swarm.docker;
 
-import dev.holdfast.swarm.host.Tool;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import dev.holdfast.swarm.core.cluster.DockerFault;
 import dev.holdfast.swarm.core.cluster.DockerReplies;
+import dev.holdfast.swarm.host.Tool;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

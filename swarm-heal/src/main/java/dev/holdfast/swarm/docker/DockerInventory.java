@@ -2,7 +2,6 @@ package dev.holdfast.swarm.docker;
 
 import static dev.holdfast.swarm.docker.DockerJson.text;
 
-import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.swarm.core.cluster.ApiReply;
@@ -20,7 +19,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Reads the {@link SwarmInventory}: the objects that users have created or changed, each with a fingerprint (a hash of
@@ -41,11 +39,12 @@ record DockerInventory(DockerApi api) {
     private static final Comparator<Item> BY_NAME =
             Comparator.comparing(Item::name).thenComparing(Item::id);
 
-    
-
     /** Returns the inventory, or the failure of the first request that fails. */
     ApiReply<SwarmInventory> read() {
-        return api.list("/networks" + DockerApi.filter("scope", "swarm"), JsonNode.class, DockerInventory::toNetworkItem)
+        return api.list(
+                        "/networks" + DockerApi.filter("scope", "swarm"),
+                        JsonNode.class,
+                        DockerInventory::toNetworkItem)
                 .flatMap(this::readWith);
     }
 
@@ -113,7 +112,8 @@ record DockerInventory(DockerApi api) {
         for (String field : List.of("Driver", "IPAM", "Options", "Labels")) {
             spec.set(field, network.get(field));
         }
-        return new Item("network", text(text(network, "Id")), text(text(network, "Name")), fingerprint("network", spec));
+        return new Item(
+                "network", text(text(network, "Id")), text(text(network, "Name")), fingerprint("network", spec));
     }
 
     /**

@@ -222,9 +222,9 @@ final class DockerJson {
             @JsonProperty("ID") @JsonAlias("Id") @Nullable String id,
             @JsonProperty("Version") @Nullable ObjectVersion version,
             @JsonProperty("Description") @Nullable Host host,
-@JsonProperty("Spec") @Nullable ObjectNode spec) {
-record Host(@JsonProperty("Hostname") @Nullable String name) {}
-}
+            @JsonProperty("Spec") @Nullable ObjectNode spec) {
+        record Host(@JsonProperty("Hostname") @Nullable String name) {}
+    }
 
     /** Returns the string truncated to {@link #MAX_TEXT_LENGTH}, or an empty string if Docker omitted it. */
     static String text(@Nullable String text) {

@@ -1,28 +1,22 @@
 package dev.holdfast.swarm.docker;
 
-import dev.holdfast.swarm.host.Tool.Exit;
-import dev.holdfast.swarm.host.Tool;
-import java.util.concurrent.TimeoutException;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
+import dev.holdfast.swarm.host.Tool;
+import dev.holdfast.swarm.host.Tool.Exit;
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 
 /**
  * Runs commands that concern the Docker daemon. An agent in a container lacks the host's programs and may lack the
  * privileges, so it uses a short-lived privileged container that shares the host's PID namespace.
  */
 public final class HostCommand {
-    
 
     private HostCommand() {}
 
@@ -101,6 +95,4 @@ public final class HostCommand {
         return api.post(path + "/wait", DockerJson.JSON.createObjectNode())
                 .map(response -> response.path("StatusCode").asInt());
     }
-
-
 }

@@ -60,7 +60,8 @@ public record HostFiles(Path root, Predicate<Path> isVisible) {
     /** Like {@link #resolve}, but returns empty if the file does not exist or this process cannot see it. */
     public Optional<Path> find(Path path) {
         try {
-            return Optional.of(resolve(path)).filter(Files::exists);
+            Path resolved = resolve(path);
+            return Files.exists(resolved) ? Optional.of(resolved) : Optional.empty();
         } catch (IOException _) {
             return Optional.empty();
         }

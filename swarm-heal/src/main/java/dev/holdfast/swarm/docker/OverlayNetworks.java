@@ -114,7 +114,7 @@ final class OverlayNetworks {
         // Collect the names under which this node appears in the network's gossip.
         Set<String> gossipNames = network.path("Peers")
                 .valueStream()
-                .filter(peer -> nodeAddress.equals(Optional.of(text(peer, "IP"))))
+                .filter(peer -> nodeAddress.isPresent() && nodeAddress.get().equals(text(peer, "IP")))
                 .map(peer -> text(peer, "Name"))
                 .collect(Collectors.toSet());
         Set<String> serviceIds = services.stream()

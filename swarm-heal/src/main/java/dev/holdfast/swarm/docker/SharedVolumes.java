@@ -188,8 +188,11 @@ final class SharedVolumes {
         // Docker reports the year 1 for a container that has never started, or has never exited.
         Instant start = instant(text(state, "StartedAt"));
         Instant exit = instant(text(state, "FinishedAt"));
-        return Optional.of(new Run(listed, start, running ? Instant.MAX : exit, running && exit.isAfter(Instant.EPOCH)))
-                .filter(_ -> start.isAfter(Instant.EPOCH));
+        if (!start.isAfter(Instant.EPOCH)) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                new Run(listed, start, running ? Instant.MAX : exit, running && exit.isAfter(Instant.EPOCH)));
     }
 
     /** Compares each container of a slot with the newer ones. */
@@ -228,6 +231,6 @@ final class SharedVolumes {
         Duration wait = Duration.between(newer.start(), newer.isRunning() ? now : newer.end());
         boolean holdsLock = old.isRunning() && old.start().isBefore(newer.start());
         boolean willNotExit = old.restarted() || (newest.isRunning() && wait.compareTo(MAX_LOCK_WAIT) >= 0);
-        return Optional.of(State.BLOCKING).filter(_ -> holdsLock && willNotExit);
+        return holdsLock && willNotExit ? Optional.of(State.BLOCKING) : Optional.empty();
     }
 }

@@ -79,8 +79,9 @@ public final class StaleLeaderDetector {
                 nodes.stream().map(SwarmNode::manager).flatMap(Optional::stream).toList();
         long now = clock.getAsLong();
         int followersNeeded = new Quorum(managers.size(), /* votes= */ 1).missingVotes();
-        boolean isLeader =
-                managers.stream().anyMatch(manager -> manager.leader() && nodeId.equals(Optional.of(manager.id())));
+        boolean isLeader = nodeId.isPresent()
+                && managers.stream()
+                        .anyMatch(manager -> manager.leader() && manager.id().equals(nodeId.get()));
         if (followersNeeded == 0 || !isLeader) {
             // If this node is elected or gains a follower later, the followers get the full timeout to connect.
             lastQuorumContactNanos = now;

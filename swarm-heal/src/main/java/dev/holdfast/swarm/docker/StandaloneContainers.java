@@ -3,7 +3,6 @@ package dev.holdfast.swarm.docker;
 import static dev.holdfast.swarm.docker.DockerJson.orEmpty;
 import static dev.holdfast.swarm.docker.DockerJson.text;
 
-import dev.holdfast.swarm.core.cluster.AddressText;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.github.dockerjava.api.command.InspectContainerResponse;
 import com.github.dockerjava.api.model.Container;
@@ -12,6 +11,7 @@ import com.github.dockerjava.api.model.ContainerNetworkSettings;
 import com.github.dockerjava.api.model.HostConfig;
 import com.github.dockerjava.api.model.NetworkSettings;
 import com.github.dockerjava.api.model.RestartPolicy;
+import dev.holdfast.swarm.core.cluster.AddressText;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.CheckResult;
 import dev.holdfast.swarm.core.cluster.SwarmService;
@@ -378,6 +378,9 @@ final class StandaloneContainers {
      *     has no network endpoint
      */
     static Stream<CheckResult> findUnboundServices(JsonNode network, Set<String> detachedServices) {
+        if (!text(network, "Driver").equals("overlay")) {
+            return Stream.empty();
+        }
         JsonNode services = network.path("Services");
         // Docker lists standalone containers under the service with an empty name. One that is named like a task has
         // lost its service.
@@ -386,7 +389,6 @@ final class StandaloneContainers {
                 .filter(Matcher::matches)
                 .map(task -> task.group(1));
         return Stream.concat(standalone, detachedServices.stream())
-                .filter(_ -> text(network, "Driver").equals("overlay"))
                 .filter(service -> !services.has(service))
                 .map(service -> CheckResult.ofService(
                         CheckResult.Kind.SERVICE_NAME,

@@ -110,8 +110,9 @@ public final class DefaultGateway {
                 }
                 address = Inet6Address.getByAddress(null, gateway, link);
             }
-            return Optional.of(new DefaultRoute(interfaceName, address))
-                    .filter(route -> !route.gateway().isAnyLocalAddress());
+            return address.isAnyLocalAddress()
+                    ? Optional.empty()
+                    : Optional.of(new DefaultRoute(interfaceName, address));
         } catch (IOException e) {
             return Optional.empty();
         }

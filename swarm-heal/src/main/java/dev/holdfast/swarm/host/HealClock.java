@@ -1,9 +1,6 @@
 package dev.holdfast.swarm.host;
 
 import dev.holdfast.swarm.core.time.Timestamp;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;

@@ -55,8 +55,8 @@ public interface StateDirectory {
     /** The paths whose last {@link #trySave} failed, so that a repeated failure is logged only once. */
     Set<String> FAILING_FILES = ConcurrentHashMap.newKeySet();
 
-/** The paths whose last {@link #tryLoad} failed, for the same purpose. */
-Set<String> UNREADABLE_FILES = ConcurrentHashMap.newKeySet();
+    /** The paths whose last {@link #tryLoad} failed, for the same purpose. */
+    Set<String> UNREADABLE_FILES = ConcurrentHashMap.newKeySet();
 
     /**
      * The mapper for state files. It ignores unknown fields, but rejects a file that lacks a field which is not

@@ -25,7 +25,7 @@ public interface Threads {
 
     /** Tests all items concurrently, and returns the matching ones in their original order. */
     default <T> List<T> filter(List<T> items, Predicate<T> test) {
-        return map(items, item -> Optional.of(item).filter(test)).stream()
+        return map(items, item -> test.test(item) ? Optional.of(item) : Optional.<T>empty()).stream()
                 .flatMap(Optional::stream)
                 .toList();
     }

@@ -21,7 +21,6 @@ import dev.holdfast.swarm.sense.Sensors;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
@@ -123,14 +122,14 @@ public record DataWatchdog(
                 .filter(service -> !service.isPinned() && !service.isPinReleased())
                 .map(SwarmService::id)
                 .collect(Collectors.toSet());
-        Optional<String> localHost = snapshot.self().flatMap(SwarmNode::hostname);
+
         List<Operation.ServicePin> localPins = new ArrayList<>();
         List<Operation.ServicePin> remotePins = new ArrayList<>();
         for (Operation.ServicePin pin : pins) {
             if (!unpinnedIds.contains(pin.serviceId())) {
                 continue;
             }
-            if (localHost.equals(Optional.of(pin.host()))) {
+            if (snapshot.isOwnHostname(pin.host())) {
                 localPins.add(pin);
             } else {
                 remotePins.add(pin);

@@ -62,15 +62,15 @@ final class Executor {
 
     /** Stands in for the watchdog when no process was started. All its methods do nothing. */
     private static final HostGateway.Watchdog NO_WATCHDOG = new HostGateway.Watchdog() {
-@Override
-public void awaitReady() {}
+        @Override
+        public void awaitReady() {}
 
-@Override
-public void arm(List<Operation.ServicePin> pins) {}
+        @Override
+        public void arm(List<Operation.ServicePin> pins) {}
 
-@Override
-public void close() {}
-};
+        @Override
+        public void close() {}
+    };
 
     private final HealEnvironment environment;
     private final Gate gate;
@@ -477,8 +477,9 @@ public void close() {}
                                 access.managers(),
                                 join.advertiseAddress(),
                                 former.port(),
-                                Optional.of(former.availability())
-                                        .filter(availability -> availability != Availability.UNKNOWN),
+                                former.availability() == Availability.UNKNOWN
+                                        ? Optional.empty()
+                                        : Optional.of(former.availability()),
                                 join.addresses()));
         };
     }

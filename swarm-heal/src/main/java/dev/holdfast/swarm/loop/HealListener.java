@@ -5,7 +5,6 @@ import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.world.actions.ActionHistory;
 import dev.holdfast.swarm.core.world.traffic.AddressTracking;
-import org.slf4j.LoggerFactory;
 
 /**
  * Receives notifications from the {@link Reconciler}, for the agent's status, history and VRRP tracking. In each

@@ -112,8 +112,9 @@ final class QuarantineKeeper {
         Optional<LogPosition> logEnd =
                 environment.swarm().readLogEnd(current.persistentState().dataFolder());
         Fork fork = ForkPlanner.plan(entryId, force, logEnd, current);
-        return change(quarantine -> quarantine.withFork(fork, force.request().port()))
-                .filter(_ -> !fork.released());
+        Optional<String> failure =
+                change(quarantine -> quarantine.withFork(fork, force.request().port()));
+        return fork.released() ? Optional.empty() : failure;
     }
 
     /** Lets the old managers in again, because the forced recovery with this journal entry was not sent to Docker. */
@@ -138,10 +139,8 @@ final class QuarantineKeeper {
         Optional<String> blockFailure = addRules(
                 wanted.blocks().stream().filter(stored.blocks()::contains).toList());
         inSync = saveFailure.isEmpty() && unblockFailure.isEmpty();
-        Optional<String> unenforced = saveFailure
-                .filter(_ -> !stored.blocks().containsAll(wanted.blocks()))
-                .or(() -> blockFailure)
-                .or(() -> unblockFailure);
+        boolean hasUnsavedBlocks = saveFailure.isPresent() && !stored.blocks().containsAll(wanted.blocks());
+        Optional<String> unenforced = hasUnsavedBlocks ? saveFailure : blockFailure.or(() -> unblockFailure);
         var _ = world.updateQuarantine(
                 current -> current.transientState().quarantine().withOutcome(stored, unenforced));
         if (!tracking.baseline().equals(savedBaseline)

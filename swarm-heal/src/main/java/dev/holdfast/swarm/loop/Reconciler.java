@@ -27,7 +27,6 @@ import dev.holdfast.swarm.sense.SignedReports;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -218,7 +217,7 @@ public final class Reconciler {
     /** Returns whether the state is unsaved. A failed write is repeated only once the storage is healthy again. */
     private boolean shouldSaveState(World current) {
         PersistentState state = current.persistentState();
-        boolean storageHealthy = current.result(new Query.CheckStorage()).equals(Optional.of(StorageStatus.HEALTHY));
+        boolean storageHealthy = current.queryResults().is(new Query.CheckStorage(), StorageStatus.HEALTHY);
         boolean alreadyAttempted = state.equals(lastSaveAttempt);
         return !state.equals(savedState) && (storageHealthy || !alreadyAttempted);
     }

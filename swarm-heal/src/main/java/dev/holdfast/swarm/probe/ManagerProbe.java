@@ -20,7 +20,7 @@ import java.util.function.Supplier;
 /**
  * Network probes of Swarm managers and published ports. The agent uses them to confirm, independently of Docker, that
  * the other managers are really down before it forces a new cluster. Implementations are thread-safe and never throw.
-  */
+ */
 public interface ManagerProbe {
 
     /** Returns whether the endpoint accepts a TCP connection within about two seconds. */

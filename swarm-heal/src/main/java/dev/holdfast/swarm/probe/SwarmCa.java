@@ -59,9 +59,11 @@ public record SwarmCa(String clusterId, String trustRoot) {
                 Certificate[] chain = tls.getSession().getPeerCertificates();
                 Matcher subject = MANAGER_SUBJECT.matcher(
                         ((X509Certificate) chain[0]).getSubjectX500Principal().getName());
-                return subject.matches()
-                        && subject.group("cluster").equals(clusterId)
-                        && !ownNodeId.equals(Optional.of(subject.group("node")));
+                if (!subject.matches()) {
+                    return false;
+                }
+                boolean isOwnNode = ownNodeId.isPresent() && ownNodeId.get().equals(subject.group("node"));
+                return subject.group("cluster").equals(clusterId) && !isOwnNode;
             }
         } catch (IOException | GeneralSecurityException e) {
             return false;

@@ -50,7 +50,8 @@ public final class SavedJoinTokens {
         if (!(environment.administration().readJoinTokens() instanceof ApiReply.Ok<JoinTokens>(JoinTokens tokens))) {
             return false;
         }
-        if (load(environment.stateDirectory()).equals(Optional.of(tokens))) {
+        Optional<JoinTokens> saved = load(environment.stateDirectory());
+        if (saved.isPresent() && saved.get().equals(tokens)) {
             return true;
         }
         return environment.stateDirectory().trySave(FILE, tokens);

@@ -252,8 +252,7 @@ public final class Sensors {
     /** Returns the IDs of the other nodes whose gossip port is open. Workers listen on that port too. */
     private Set<String> findReachableNodes(TaskMap taskMap) {
         List<TaskMap.Node> others = taskMap.nodes().values().stream()
-                .filter(node -> !taskMap.nodeId().equals(Optional.of(node.id()))
-                        && node.address().isPresent())
+                .filter(node -> !taskMap.isOwnNode(node.id()) && node.address().isPresent())
                 .toList();
         Predicate<TaskMap.Node> isReachable = node -> environment
                 .managerProbe()

@@ -3,8 +3,8 @@ package dev.holdfast.swarm.docker;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.swarm.host.Tool;
 import com.fasterxml.jackson.core.JacksonException;
+import dev.holdfast.swarm.host.Tool;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

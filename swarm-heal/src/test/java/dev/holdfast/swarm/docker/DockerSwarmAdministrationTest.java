@@ -275,7 +275,8 @@ class DockerSwarmAdministrationTest {
                         digestWith("/networks", "'Id':'a','Driver':null"),
                         digestWith("/services", service),
                         digestWith("/nodes", node)))
-                .containsExactly(7196054215297584578L, 7299706609204514916L, -4090358121666355839L, 8262377872003122835L);
+                .containsExactly(
+                        7196054215297584578L, 7299706609204514916L, -4090358121666355839L, 8262377872003122835L);
     }
 
     @Test

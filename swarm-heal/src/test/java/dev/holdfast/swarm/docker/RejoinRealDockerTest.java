@@ -4,8 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.holdfast.swarm.probe.FakeManagerProbe;
-import dev.holdfast.swarm.loop.IgnoringHealListener;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.swarm.InMemoryStateDirectory;
 import dev.holdfast.swarm.api.HostGateway;
@@ -36,10 +34,11 @@ import dev.holdfast.swarm.host.HealClock;
 import dev.holdfast.swarm.host.StateDirectory;
 import dev.holdfast.swarm.host.Threads;
 import dev.holdfast.swarm.journal.Journal;
-import dev.holdfast.swarm.loop.HealListener;
+import dev.holdfast.swarm.loop.IgnoringHealListener;
 import dev.holdfast.swarm.loop.Reconciler;
 import dev.holdfast.swarm.loop.ReconcilerFixture;
 import dev.holdfast.swarm.peer.NoPeers;
+import dev.holdfast.swarm.probe.FakeManagerProbe;
 import dev.holdfast.swarm.sense.HealEnvironment;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -126,10 +125,13 @@ class RejoinRealDockerTest {
 
         @Override
         public Instant now() {
-            return REAL.now(); }
+            return REAL.now();
+        }
 
-@Override
-public Optional<String> bootId() { return REAL.bootId(); }
+        @Override
+        public Optional<String> bootId() {
+            return REAL.bootId();
+        }
 
         @Override
         public void sleep(long nanos) throws InterruptedException {
@@ -165,7 +167,8 @@ public Optional<String> bootId() { return REAL.bootId(); }
                 gateway,
                 new DockerServiceGateway(client),
                 new DockerSwarmAdministration(client, gateway),
-                new ReconcilerFixture(new InMemoryStateDirectory()).fake(HostGateway.class), (FakeManagerProbe) _ -> true,
+                new ReconcilerFixture(new InMemoryStateDirectory()).fake(HostGateway.class),
+                (FakeManagerProbe) _ -> true,
                 (witness, _) -> new Witness.ProbeResult(witness, Witness.Outcome.SILENT, "not asked"),
                 FakeAddresses.withoutRoutes(Set.of(InetAddress.ofLiteral(DockerCluster.address(number)))),
                 () -> Duration.ofDays(1000),

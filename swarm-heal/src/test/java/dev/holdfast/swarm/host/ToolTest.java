@@ -1,14 +1,14 @@
 package dev.holdfast.swarm.host;
 
-import org.junit.jupiter.api.Test;
-import org.awaitility.Awaitility;
-import java.util.concurrent.TimeoutException;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
-
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import java.util.concurrent.TimeoutException;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Test;
 
 class ToolTest {
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
@@ -37,9 +37,12 @@ class ToolTest {
         List<String> command = List.of("sleep", "601");
         assertThatThrownBy(() -> Tool.run(command, Tool.Capture.STDOUT, Duration.ofMillis(50)))
                 .isInstanceOf(TimeoutException.class);
-        Awaitility.await().atMost(TIMEOUT).until(() -> ProcessHandle.current()
-                .children()
-                .noneMatch(child -> child.info().commandLine().orElse("").endsWith("sleep 601")));
+        Awaitility.await()
+                .atMost(TIMEOUT)
+                .until(() -> ProcessHandle.current()
+                        .children()
+                        .noneMatch(
+                                child -> child.info().commandLine().orElse("").endsWith("sleep 601")));
     }
 
     @Test

@@ -2,8 +2,6 @@ package dev.holdfast.swarm.loop;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.swarm.probe.FakeManagerProbe;
-import dev.holdfast.swarm.core.cluster.OverlayOutcome;
 import dev.holdfast.swarm.FakeClock;
 import dev.holdfast.swarm.SwarmFixtures;
 import dev.holdfast.swarm.api.HostGateway;
@@ -16,6 +14,7 @@ import dev.holdfast.swarm.core.cluster.DockerReplies;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.ForceRequest;
 import dev.holdfast.swarm.core.cluster.NodeSetup;
+import dev.holdfast.swarm.core.cluster.OverlayOutcome;
 import dev.holdfast.swarm.core.cluster.PortOutcome;
 import dev.holdfast.swarm.core.config.HealConfig;
 import dev.holdfast.swarm.core.config.RecoveryPolicy;
@@ -37,9 +36,9 @@ import dev.holdfast.swarm.host.LocalAddresses;
 import dev.holdfast.swarm.host.StateDirectory;
 import dev.holdfast.swarm.host.Threads;
 import dev.holdfast.swarm.peer.NoPeers;
+import dev.holdfast.swarm.probe.FakeManagerProbe;
 import dev.holdfast.swarm.probe.ManagerProbe;
 import dev.holdfast.swarm.sense.HealEnvironment;
-import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -126,12 +125,18 @@ public final class ReconcilerFixture implements IgnoringHealListener, Threads {
             return onForce.apply(forceRequests.getLast());
         });
         for (String listMethod : List.of(
-                "listServices", "listTasks", "listTaskContainers", "listLoadBalancers", "listStandaloneContainers", "listClaimants", "listOverlayNetworks")) {
+                "listServices",
+                "listTasks",
+                "listTaskContainers",
+                "listLoadBalancers",
+                "listStandaloneContainers",
+                "listClaimants",
+                "listOverlayNetworks")) {
             stubs.put(listMethod, _ -> new ApiReply.Ok<>(List.of()));
         }
         stubs.put("listsEndedTasks", _ -> true);
-stubs.put("probeOverlay", _ -> OverlayOutcome.UNTESTED);
-stubs.put("listGossipPeers", _ -> new ApiReply.Ok<>(Set.of()));
+        stubs.put("probeOverlay", _ -> OverlayOutcome.UNTESTED);
+        stubs.put("listGossipPeers", _ -> new ApiReply.Ok<>(Set.of()));
         stubs.put("readNodeSetup", _ -> new ApiReply.Ok<>(NodeSetup.DEFAULTS));
         stubs.put("startDataWatchdog", _ -> new FakeWatchdog(watchdogPins::addAll));
         for (String method : List.of("readLogEnd", "block", "unblock", "findBlockingObstacle")) {
@@ -210,7 +215,7 @@ stubs.put("listGossipPeers", _ -> new ApiReply.Ok<>(Set.of()));
                     if (stubs.containsKey(method.getName())) {
                         return stubs.get(method.getName()).apply(arguments);
                     }
-                    return  emptyValues.get(method.getReturnType());
+                    return emptyValues.get(method.getReturnType());
                 }));
     }
 

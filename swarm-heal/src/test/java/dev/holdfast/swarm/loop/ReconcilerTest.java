@@ -584,7 +584,9 @@ class ReconcilerTest {
     @Test
     void forcesOnlyOnOperatorRequestIfDataWatchdogExitsBeforeItIsArmed() {
         deployDatabase();
-        HostGateway.Watchdog exitedWatchdog = new FakeWatchdog(_ -> { throw new IllegalStateException("the watchdog has exited"); });
+        HostGateway.Watchdog exitedWatchdog = new FakeWatchdog(_ -> {
+            throw new IllegalStateException("the watchdog has exited");
+        });
         fixture.stubs.put("startDataWatchdog", _ -> exitedWatchdog);
 
         fixture.runSeconds(20).loseLeader().runSeconds(120);

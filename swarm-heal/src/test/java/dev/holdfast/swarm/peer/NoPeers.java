@@ -1,12 +1,12 @@
 package dev.holdfast.swarm.peer;
 
-import dev.holdfast.swarm.core.peer.Heartbeat;
-import java.util.Optional;
 import dev.holdfast.swarm.api.Peers;
+import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.world.nodes.KnownPeers;
 import java.time.Duration;
+import java.util.Optional;
 
 /** The {@link Peers} of an agent without a peer channel: no peers are known, and every request fails. */
 public final class NoPeers implements Peers {

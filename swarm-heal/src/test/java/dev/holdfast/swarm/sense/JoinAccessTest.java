@@ -2,7 +2,6 @@ package dev.holdfast.swarm.sense;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.swarm.probe.FakeManagerProbe;
 import dev.holdfast.swarm.InMemoryStateDirectory;
 import dev.holdfast.swarm.SwarmFixtures;
 import dev.holdfast.swarm.api.JoinTokens;
@@ -27,7 +26,7 @@ import dev.holdfast.swarm.core.world.nodes.Readmission;
 import dev.holdfast.swarm.core.world.queries.Query;
 import dev.holdfast.swarm.host.StateDirectory;
 import dev.holdfast.swarm.loop.ReconcilerFixture;
-import dev.holdfast.swarm.probe.ManagerProbe;
+import dev.holdfast.swarm.probe.FakeManagerProbe;
 import dev.holdfast.swarm.probe.SwarmCa;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -86,7 +85,7 @@ class JoinAccessTest {
      * @param managerCa the CA of the managers' certificates, or null if the managers are unreachable
      */
     private HealEnvironment environment(PeerReply scriptedReply, String managerCa) {
-         FakeManagerProbe probe = new FakeManagerProbe() {
+        FakeManagerProbe probe = new FakeManagerProbe() {
             @Override
             public boolean isPortOpen(Endpoint manager) {
                 return managerCa != null;

@@ -2,7 +2,6 @@ package dev.holdfast.swarm.sense;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.swarm.probe.FakeManagerProbe;
 import dev.holdfast.swarm.InMemoryStateDirectory;
 import dev.holdfast.swarm.api.HostGateway;
 import dev.holdfast.swarm.core.cluster.PortOutcome;
@@ -10,6 +9,7 @@ import dev.holdfast.swarm.core.peer.AddressReport.PortProbeResult;
 import dev.holdfast.swarm.core.world.queries.Query;
 import dev.holdfast.swarm.core.world.queries.Query.ProbePublishedPorts.Target;
 import dev.holdfast.swarm.loop.ReconcilerFixture;
+import dev.holdfast.swarm.probe.FakeManagerProbe;
 import dev.holdfast.swarm.probe.ManagerProbe;
 import java.util.List;
 import java.util.Map;

@@ -1,22 +1,22 @@
 package dev.holdfast.swarm.sense;
 
-import dev.holdfast.swarm.core.cluster.Secret;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import dev.holdfast.swarm.api.JoinTokens;
+import dev.holdfast.swarm.core.cluster.Secret;
 import dev.holdfast.swarm.host.StateDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
-import ch.qos.logback.core.read.ListAppender;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.classic.Level;
-import ch.qos.logback.classic.Logger;
-
-import static org.assertj.core.api.Assertions.assertThat;
 
 class SavedJoinTokensTest {
     private final Logger logger = (Logger) LoggerFactory.getLogger(StateDirectory.class);

@@ -2,11 +2,11 @@ package dev.holdfast.swarm.sense;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.InMemoryStateDirectory;
 import dev.holdfast.swarm.api.JoinTokens;
 import dev.holdfast.swarm.api.Peers;
 import dev.holdfast.swarm.core.cluster.Secret;
+import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.quarantine.ManagerReport;
@@ -43,12 +43,13 @@ class SignedReportsTest {
         Peers peers = new Peers() {
             @Override
             public KnownPeers hosts() {
-                return KnownPeers.DISABLED; }
+                return KnownPeers.DISABLED;
+            }
 
-    @Override
-    public Optional<Heartbeat> report(String agent, Duration timeout) {
-        return Optional.empty();
-    }
+            @Override
+            public Optional<Heartbeat> report(String agent, Duration timeout) {
+                return Optional.empty();
+            }
 
             @Override
             public PeerReply ask(String agent, PeerRequest request, Duration timeout) {

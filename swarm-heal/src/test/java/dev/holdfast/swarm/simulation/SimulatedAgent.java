@@ -1,7 +1,5 @@
 package dev.holdfast.swarm.simulation;
 
-import dev.holdfast.swarm.probe.FakeManagerProbe;
-import dev.holdfast.swarm.core.world.traffic.AddressTracking;
 import dev.holdfast.agent.findings.Finding;
 import dev.holdfast.agent.findings.FindingCode;
 import dev.holdfast.agent.findings.swarm.QuarantineFindings;
@@ -35,12 +33,14 @@ import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.core.world.actions.ActionHistory;
 import dev.holdfast.swarm.core.world.nodes.KnownPeers;
 import dev.holdfast.swarm.core.world.queries.Query;
+import dev.holdfast.swarm.core.world.traffic.AddressTracking;
 import dev.holdfast.swarm.host.FakeAddresses;
 import dev.holdfast.swarm.host.HealClock;
 import dev.holdfast.swarm.host.Threads;
 import dev.holdfast.swarm.loop.HealListener;
 import dev.holdfast.swarm.loop.KeepRequests;
 import dev.holdfast.swarm.loop.Reconciler;
+import dev.holdfast.swarm.probe.FakeManagerProbe;
 import dev.holdfast.swarm.probe.ManagerProbe;
 import dev.holdfast.swarm.sense.HealEnvironment;
 import java.net.InetAddress;

@@ -102,9 +102,13 @@ final class SimulatedDisk implements StateDirectory {
         return host.files.size(name);
     }
 
-@Override
-public byte[] readTail(String name) { return host.files.readTail(name); }
+    @Override
+    public byte[] readTail(String name) {
+        return host.files.readTail(name);
+    }
 
-@Override
-public String pathOf(String name) { return name; }
+    @Override
+    public String pathOf(String name) {
+        return name;
+    }
 }

@@ -1,9 +1,5 @@
 package dev.holdfast.swarm.simulation;
 
-import java.nio.file.Path;
-import dev.holdfast.swarm.core.cluster.Claimant;
-import java.io.IOException;
-import dev.holdfast.swarm.core.cluster.OverlayOutcome;
 import dev.holdfast.swarm.SwarmFixtures;
 import dev.holdfast.swarm.api.HostGateway;
 import dev.holdfast.swarm.api.JoinTokens;
@@ -14,6 +10,7 @@ import dev.holdfast.swarm.api.SwarmGateway;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.Availability;
 import dev.holdfast.swarm.core.cluster.CheckResult;
+import dev.holdfast.swarm.core.cluster.Claimant;
 import dev.holdfast.swarm.core.cluster.ClusterFacts;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import dev.holdfast.swarm.core.cluster.DaemonInfo;
@@ -29,6 +26,7 @@ import dev.holdfast.swarm.core.cluster.NodeAddresses;
 import dev.holdfast.swarm.core.cluster.NodeRole;
 import dev.holdfast.swarm.core.cluster.NodeSetup;
 import dev.holdfast.swarm.core.cluster.OverlayNetwork;
+import dev.holdfast.swarm.core.cluster.OverlayOutcome;
 import dev.holdfast.swarm.core.cluster.Placements;
 import dev.holdfast.swarm.core.cluster.Reachability;
 import dev.holdfast.swarm.core.cluster.Secret;
@@ -46,6 +44,7 @@ import dev.holdfast.swarm.docker.TaskTimestamps;
 import dev.holdfast.swarm.host.StateDirectory;
 import dev.holdfast.swarm.loop.DataWatchdog;
 import dev.holdfast.swarm.simulation.OperationChecker.Change;
+import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -322,10 +321,12 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
                     } catch (InterruptedException e) {
                         throw new AssertionError(e);
                     }
-                    host.watchdogs.remove(watchdogProcess); }); }
+                    host.watchdogs.remove(watchdogProcess);
+                });
+            }
 
-@Override
-public void close() {}
+            @Override
+            public void close() {}
         };
     }
 

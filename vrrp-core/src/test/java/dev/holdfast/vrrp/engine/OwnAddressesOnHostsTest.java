@@ -257,7 +257,8 @@ class OwnAddressesOnHostsTest extends TwoEngines {
         SpecBuilder heartbeat = spec().on("eth1")
                 .v3(TENTH)
                 .addresses()
-                .and(VipAddress.parse(VIP + "/24").withOptions(AddressOptions.none().on("eth0")))
+                .and(VipAddress.parse(VIP + "/24")
+                        .withOptions(AddressOptions.none().on("eth0")))
                 .ignoreInterface();
         Engines.apply(two, List.of(heartbeat.priority(200).build())).join();
         awaitState(two, VrrpState.MASTER);

@@ -1,17 +1,17 @@
 package dev.holdfast.vrrp.engine;
 
-import java.util.Optional;
-import java.time.Duration;
-import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.election.TransitionReason;
 import dev.holdfast.vrrp.election.VrrpState;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.status.EngineListener;
 import dev.holdfast.vrrp.engine.status.LinkState;
 import dev.holdfast.vrrp.engine.status.VipConflict;
+import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.wire.RejectReason;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 

@@ -1,10 +1,10 @@
 package dev.holdfast.vrrp.engine;
 
-import dev.holdfast.vrrp.engine.spec.InstanceSpecBuilder;
 import dev.holdfast.vrrp.engine.spec.AnnounceSpec;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec.ReceiveChecks;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec.RivalPolicy;
+import dev.holdfast.vrrp.engine.spec.InstanceSpecBuilder;
 import dev.holdfast.vrrp.engine.spec.Transport;
 import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.engine.spec.VirtualMac;

@@ -18,7 +18,7 @@ public final class HealKeep {
 
     static KeepRequests.Effect handle(Request request, String localName, KeepRequests requests)
             throws ControlException {
-        Optional<String> host = Optional.of(request.host()).filter(name -> !name.equals(localName));
+        Optional<String> host = request.host().equals(localName) ? Optional.empty() : Optional.of(request.host());
         try {
             return request.confirmed() ? requests.keep(host) : requests.preview(host);
         } catch (KeepRequests.RefusedException e) {

@@ -81,12 +81,11 @@ public final class Doctor {
     /** Returns the result for a host that has no configuration file. */
     public static Result missingConfigResult(Path file) {
 
-        Finding missing = Finding.of(FindingCode.CONFIGURATION_MISSING, file.toString())
-                .with(
-                        "keepalivedFile",
-                        Optional.of(DefaultPaths.KEEPALIVED_CONF)
-                                .filter(Files::exists)
-                                .map(Path::toString));
+        Optional<String> keepalivedFile = Files.exists(DefaultPaths.KEEPALIVED_CONF)
+                ? Optional.of(DefaultPaths.KEEPALIVED_CONF.toString())
+                : Optional.empty();
+        Finding missing =
+                Finding.of(FindingCode.CONFIGURATION_MISSING, file.toString()).with("keepalivedFile", keepalivedFile);
         return new Result(/* checks= */ 1, List.of(missing), List.of(), List.of(), List.of());
     }
 

@@ -1,12 +1,11 @@
 package dev.holdfast.agent.cli.doctor;
 
-import dev.holdfast.swarm.host.Tool;
-import java.util.concurrent.TimeoutException;
 import dev.holdfast.agent.runtime.DefaultPaths;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.keepalived.ConfigLoader;
 import dev.holdfast.keepalived.KeepalivedImporter;
 import dev.holdfast.swarm.docker.HostFiles;
+import dev.holdfast.swarm.host.Tool;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -19,7 +18,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;

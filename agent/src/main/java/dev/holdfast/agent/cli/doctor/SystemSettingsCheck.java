@@ -52,12 +52,14 @@ final class SystemSettingsCheck {
         String nameInKey = name.replace('.', '/');
         if (spec.family() == IpFamily.IPV6) {
             String key = "net.ipv6.conf." + nameInKey + ".disable_ipv6";
-            return sysctl.apply(key).filter("1"::equals).stream()
-                    .map(_ -> Finding.of(FindingCode.KERNEL_SETTING, name)
-                            .with("instance", spec.name())
-                            .with("key", key)
-                            .with("ipv6", true))
-                    .toList();
+            boolean isDisabled = sysctl.apply(key).orElse("").equals("1");
+            if (!isDisabled) {
+                return List.of();
+            }
+            return List.of(Finding.of(FindingCode.KERNEL_SETTING, name)
+                    .with("instance", spec.name())
+                    .with("key", key)
+                    .with("ipv6", true));
         }
         List<Finding> findings = new ArrayList<>();
         // The kernel uses the larger of the global and the per-interface value; 8 suppresses all ARP replies.

@@ -16,7 +16,6 @@ import java.net.InetSocketAddress;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.UUID;
 
 /**
@@ -75,23 +74,22 @@ public final class JoinClient implements AutoCloseable {
         long start = System.nanoTime();
         while (true) {
             PeerState state = channel.peers().getFirst();
-            Optional<PeerRefusal> refusal = state.refusal();
+            PeerRefusal refusal = state.refusal().orElse(null);
             if (state.connected() && state.name().isPresent()) {
                 return state.name().get();
             }
-            if (refusal.equals(Optional.of(PeerRefusal.WRONG_TOKEN))) {
+            if (refusal == PeerRefusal.WRONG_TOKEN) {
                 throw new InitRefusedException(
                         InitRefusal.WRONG_TOKEN,
                         memberHost
                                 + " uses a different cluster token; to print it, run 'sudo holdfast token' on that host");
             }
-            Duration timeout = refusal.equals(Optional.of(PeerRefusal.UNREACHABLE)) ? UNREACHABLE_TIMEOUT : TIMEOUT;
+            Duration timeout = refusal == PeerRefusal.UNREACHABLE ? UNREACHABLE_TIMEOUT : TIMEOUT;
             if (System.nanoTime() - start > timeout.toNanos()) {
                 throw new InitRefusedException(
                         InitRefusal.UNREACHABLE,
                         "cannot connect to an agent at " + memberHost + ", TCP port " + address.getPort()
-                                + refusal.map(reason -> " (" + reason.text() + ")")
-                                        .orElse("")
+                                + (refusal == null ? "" : " (" + refusal.text() + ")")
                                 + ". Check that Holdfast is running there with a"
                                 + " cluster token, and that no firewall blocks the port");
             }

@@ -63,7 +63,8 @@ public final class ClusterAdvertisements {
         MemberList effectiveList = list.withSigning(stage);
         return new EngineSpec(
                 configured.instances().stream()
-                        .map(spec -> spec.withTransport(transport(spec, config.node(), effectiveList)).withHmac(spec.hmac().or(() -> Optional.of(hmac(spec, keys, stage)))))
+                        .map(spec -> spec.withTransport(transport(spec, config.node(), effectiveList))
+                                .withHmac(spec.hmac().or(() -> Optional.of(hmac(spec, keys, stage)))))
                         .toList(),
                 configured.groups(),
                 configured.startupDelay(),

@@ -120,8 +120,8 @@ final class MembersFile {
         }
         saved = content;
         hasLostSettings = content.incomplete().orElse(false);
-        if (!fallback.equals(Optional.of(content.toFallback()))
-                && directory.get().trySave(FALLBACK, content.toFallback())) {
+        boolean fallbackIsCurrent = fallback.isPresent() && fallback.get().equals(content.toFallback());
+        if (!fallbackIsCurrent && directory.get().trySave(FALLBACK, content.toFallback())) {
             fallback = Optional.of(content.toFallback());
         }
         saveError = Optional.empty();
@@ -135,7 +135,8 @@ final class MembersFile {
             return true;
         } catch (IOException e) {
             String error = StateDirectory.describeError(e);
-            saveError = Optional.of(error).filter(_ -> !content.safetySettings().equals(saved.safetySettings()));
+            boolean safetySettingsAreSaved = content.safetySettings().equals(saved.safetySettings());
+            saveError = safetySettingsAreSaved ? Optional.empty() : Optional.of(error);
             if (!failing) {
                 LOG.warn("Cannot save {}: {}", path(), error);
             }
@@ -161,6 +162,6 @@ final class MembersFile {
         if (saveError.isPresent()) {
             return Optional.of(finding.with("file", path()).with("saveError", saveError));
         }
-        return Optional.of(finding.with("file", path())).filter(_ -> hasLostSettings);
+        return hasLostSettings ? Optional.of(finding.with("file", path())) : Optional.empty();
     }
 }

@@ -507,7 +507,8 @@ public final class Membership {
     }
 
     private MembersFile.Content toContent(MemberList next, boolean restoresSettings) {
-        Optional<Boolean> incomplete = Optional.of(true).filter(_ -> file.hasLostSettings() && !restoresSettings);
+        Optional<Boolean> incomplete =
+                file.hasLostSettings() && !restoresSettings ? Optional.of(true) : Optional.empty();
         return new MembersFile.Content(tokens.written(), tokens.retired(), vips, next, trustedSettings, incomplete);
     }
 

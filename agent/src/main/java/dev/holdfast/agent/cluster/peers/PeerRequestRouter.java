@@ -1,13 +1,12 @@
 package dev.holdfast.agent.cluster.peers;
 
-import java.util.function.Predicate;
 import dev.holdfast.swarm.api.PeerRequestHandler;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
-import dev.holdfast.swarm.probe.ManagerProbe;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**

@@ -1,7 +1,7 @@
 package dev.holdfast.agent.cluster.peers;
 
-import dev.holdfast.swarm.core.cluster.AddressText;
 import com.fasterxml.jackson.annotation.JsonProperty;
+import dev.holdfast.swarm.core.cluster.AddressText;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import java.util.List;
 import java.util.Map;
@@ -89,7 +89,9 @@ public record PeersStatus(
 
         /** Returns the address without the port, and without the brackets of an IPv6 address. */
         public Optional<String> host() {
-            return address.map(text -> AddressText.splitPort(text).map(AddressText.HostAndPort::host).orElse(text));
+            return address.map(text -> AddressText.splitPort(text)
+                    .map(AddressText.HostAndPort::host)
+                    .orElse(text));
         }
 
         /** Returns whether the agent's heartbeats, which it sends once a second, are still arriving. */

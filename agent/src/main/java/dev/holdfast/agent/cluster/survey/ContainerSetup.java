@@ -79,12 +79,14 @@ public record ContainerSetup(
     /** Returns an error if the agent can neither write to its runtime directory nor create it. */
     public static Optional<Finding> checkRunDir(Path runDir, Predicate<Path> isWritable) {
         // Test the directory itself or, if it does not exist yet, its nearest existing ancestor.
-        return Stream.iterate(runDir.toAbsolutePath(), Objects::nonNull, Path::getParent)
+        Optional<Path> existing = Stream.iterate(runDir.toAbsolutePath(), Objects::nonNull, Path::getParent)
                 .filter(Files::exists)
-                .findFirst()
-                .filter(isWritable.negate())
-                .map(_ -> Finding.of(FindingCode.CONTAINER_MISCONFIGURED, "run-dir")
-                        .with("runDirectory", runDir.toString()));
+                .findFirst();
+        if (existing.isEmpty() || isWritable.test(existing.get())) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                Finding.of(FindingCode.CONTAINER_MISCONFIGURED, "run-dir").with("runDirectory", runDir.toString()));
     }
 
     /**
@@ -134,8 +136,9 @@ public record ContainerSetup(
         if (!missing.isEmpty()) {
             findings.add(lacks(missing));
         }
-        own.filter(_ -> selfHealing)
-                .ifPresent(container -> findings.addAll(checkForSelfHealing(container, host, stateDir)));
+        if (selfHealing && own.isPresent()) {
+            findings.addAll(checkForSelfHealing(own.get(), host, stateDir));
+        }
         return findings;
     }
 

@@ -73,7 +73,7 @@ final class InterfaceProbe implements Probe {
          */
         synchronized LinkState awaitChange(String name, Optional<LinkState> previous) throws InterruptedException {
             LinkState current = state(name);
-            while (previous.equals(Optional.of(current))) {
+            while (previous.isPresent() && previous.get().equals(current)) {
                 wait();
                 current = state(name);
             }

@@ -65,7 +65,7 @@ public final class LatestSwarmSnapshot {
         while (latest == null) {
             wait();
         }
-        while (previous.equals(Optional.of(latest)) && deadline - System.nanoTime() > 0) {
+        while (previous.isPresent() && previous.get().equals(latest) && deadline - System.nanoTime() > 0) {
             TimeUnit.NANOSECONDS.timedWait(this, deadline - System.nanoTime());
         }
         return latest;

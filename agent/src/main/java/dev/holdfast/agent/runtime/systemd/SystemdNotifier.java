@@ -51,7 +51,8 @@ public final class SystemdNotifier {
      */
     public static SystemdNotifier of(Map<String, String> environment, long pid) {
         Optional<Channel> channel = findChannel(environment);
-        return new SystemdNotifier(channel, channel.flatMap(_ -> parseWatchdogTimeout(environment, pid)));
+        return new SystemdNotifier(
+                channel, channel.isPresent() ? parseWatchdogTimeout(environment, pid) : Optional.empty());
     }
 
     private static Optional<Channel> findChannel(Map<String, String> environment) {

@@ -1,26 +1,26 @@
 package dev.holdfast.agent.cluster.peers;
 
-import dev.holdfast.swarm.core.peer.SettingKey;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import dev.holdfast.agent.cluster.ClusterSettings;
-import dev.holdfast.swarm.host.StateDirectory;
+import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.config.loader.HoconLoader;
 import dev.holdfast.config.report.ConfigException;
-import dev.holdfast.config.HoldfastConfig;
-import java.nio.file.attribute.PosixFilePermissions;
+import dev.holdfast.swarm.core.peer.SettingKey;
+import dev.holdfast.swarm.host.StateDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import org.junit.jupiter.api.io.TempDir;
+import java.nio.file.attribute.PosixFilePermissions;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
-import ch.qos.logback.core.read.ListAppender;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.classic.Level;
-import ch.qos.logback.classic.Logger;
-
-import static org.assertj.core.api.Assertions.assertThat;
 
 /** Tests when {@link ClusterSettings} warns that this host's initial policy is not in effect. */
 class InitialPolicyWarningTest {

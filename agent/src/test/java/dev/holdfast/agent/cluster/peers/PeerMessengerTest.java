@@ -98,8 +98,8 @@ class PeerMessengerTest {
 
     /** A host that runs no VRRP instances. */
     private record FakeHost(int port) implements LocalMember {
-@Override
-public void onPeerAddressReportChanged() {}
+        @Override
+        public void onPeerAddressReportChanged() {}
 
         @Override
         public Member.Details applyListAndDescribeHost(MemberList list) {

@@ -3,7 +3,6 @@ package dev.holdfast.agent.monitoring.alerts;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.swarm.core.peer.Heartbeat;
 import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpServer;
 import dev.holdfast.agent.monitoring.history.Event;
@@ -16,6 +15,7 @@ import dev.holdfast.config.AlertsConfig.Webhook;
 import dev.holdfast.config.script.Command;
 import dev.holdfast.config.script.UnsafeScriptPath.ScriptWritePolicy;
 import dev.holdfast.swarm.api.Peers;
+import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.world.nodes.KnownPeers;
@@ -237,12 +237,13 @@ class AlertsTest {
         Peers noPeers = new Peers() {
             @Override
             public KnownPeers hosts() {
-                return KnownPeers.DISABLED; }
+                return KnownPeers.DISABLED;
+            }
 
-    @Override
-    public Optional<Heartbeat> report(String agent, Duration timeout) {
-        return Optional.empty();
-    }
+            @Override
+            public Optional<Heartbeat> report(String agent, Duration timeout) {
+                return Optional.empty();
+            }
 
             @Override
             public PeerReply ask(String agent, PeerRequest request, Duration timeout) {

@@ -205,10 +205,13 @@ final class PortRanking {
         // delay as soon as any peer is better, so that the handover can follow without another wait.
         boolean worse =
                 peers.keySet().stream().anyMatch(peer -> portsOf(peer, router).isBetterThan(local, relevantPorts));
-        // Results are missing for a moment whenever the probed ports change. That must not restart the delay.
-        Optional<Timestamp> worseSince = worse
-                ? Optional.of(previous.worseSince().orElse(now))
-                : previous.worseSince().filter(_ -> !fullyProbed);
+        Optional<Timestamp> worseSince = Optional.empty();
+        if (worse) {
+            worseSince = Optional.of(previous.worseSince().orElse(now));
+        } else if (!fullyProbed) {
+            // Results are missing for a moment whenever the probed ports change. That must not restart the delay.
+            worseSince = previous.worseSince();
+        }
         return debounce(latest, missingPorts, worseSince, betterThanMaster, previous);
     }
 
@@ -316,7 +319,7 @@ final class PortRanking {
         Optional<String> hostAddress = reportOf(host).hostAddress(router.address());
         Map<Integer, Grade> grades = new HashMap<>();
         outcomes.forEach((port, outcome) -> {
-            if (hostAddress.equals(Optional.of(port.host()))) {
+            if (hostAddress.isPresent() && hostAddress.get().equals(port.host())) {
                 boolean serves = outcome.answers()
                         && !isUpdating(host, port.port())
                         && !servesOtherAddress(host, port.port(), router);

@@ -66,7 +66,7 @@ final class ServicePorts {
                         mesh.stream().filter(compared::contains), mesh.stream().min(Integer::compare).stream())
                 .toList();
         Optional<Integer> overlayPort =
-                world.cluster().filter(_ -> workload.usesOverlay()).map(ClusterFacts::overlayPort);
+                workload.usesOverlay() ? world.cluster().map(ClusterFacts::overlayPort) : Optional.empty();
         return new ClientPaths(compared, meshPorts, overlayPort);
     }
 

@@ -111,14 +111,16 @@ public final class StandaloneProxies {
 
     /** Returns the names of the proxies to remember, or empty while Docker does not list its containers. */
     Optional<List<String>> expectedToRun() {
-        return world.successfulResult(new Query.ListClaimants())
-                .map(_ -> containers.stream()
-                        .filter(container -> container.state() != State.STOPPING)
-                        .filter(container -> hasFailed(container)
-                                || followedPorts(container).findAny().isPresent())
-                        .map(Claimant::name)
-                        .sorted()
-                        .toList());
+        if (world.successfulResult(new Query.ListClaimants()).isEmpty()) {
+            return Optional.empty();
+        }
+        return Optional.of(containers.stream()
+                .filter(container -> container.state() != State.STOPPING)
+                .filter(container -> hasFailed(container)
+                        || followedPorts(container).findAny().isPresent())
+                .map(Claimant::name)
+                .sorted()
+                .toList());
     }
 
     /** Returns whether a proxy is down although it should run. A paused container keeps its bindings. */
@@ -131,8 +133,10 @@ public final class StandaloneProxies {
 
     /** Returns the web ports at which both the clients of a VIP and the other hosts' probes reach the container. */
     private Stream<Integer> followedPorts(Claimant container) {
+        if (!container.essential()) {
+            return Stream.empty();
+        }
         return routers.stream()
-                .filter(_ -> container.essential())
                 .flatMap(router -> probedPorts(container, router)
                         .filter(container.webPortsAt(InetAddress.ofLiteral(router.address()))::contains));
     }

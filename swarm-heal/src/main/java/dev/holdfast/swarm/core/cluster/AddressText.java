@@ -1,9 +1,9 @@
 package dev.holdfast.swarm.core.cluster;
 
-import java.util.regex.Pattern;
-import java.util.regex.Matcher;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /** Cuts the address out of the notations that contain one. The address itself is not validated. */
 public final class AddressText {

@@ -59,10 +59,11 @@ public sealed interface AdvertiseAddress {
     /** Parses an IP address without a DNS lookup. The result is empty if the text is not an IP literal. */
     static Optional<InetAddress> parseLiteral(String text) {
         try {
+            InetAddress address = InetAddress.ofLiteral(text);
             // The JDK would read 10.0.9 as 10.0.0.9, and 070 as 70 where other programs read 56.
-            return Optional.of(InetAddress.ofLiteral(text))
-                    .filter(address ->
-                            text.indexOf(':') >= 0 || address.getHostAddress().equals(text));
+            boolean isUnambiguous =
+                    text.indexOf(':') >= 0 || address.getHostAddress().equals(text);
+            return isUnambiguous ? Optional.of(address) : Optional.empty();
         } catch (IllegalArgumentException e) {
             return Optional.empty();
         }

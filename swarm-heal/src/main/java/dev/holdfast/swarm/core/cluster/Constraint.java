@@ -37,7 +37,7 @@ final class Constraint {
     private static Optional<Boolean> matchesAddress(String expected, String actual) {
         Optional<InetAddress> address = AdvertiseAddress.parseLiteral(actual);
         return AdvertiseAddress.parseLiteral(expected)
-                .map(ip -> address.equals(Optional.of(ip)))
+                .map(ip -> address.isPresent() && address.get().equals(ip))
                 .or(() -> Subnet.parse(expected)
                         .map(subnet -> address.filter(subnet::contains).isPresent()));
     }

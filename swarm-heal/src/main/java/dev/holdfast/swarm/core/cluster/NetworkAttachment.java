@@ -23,7 +23,8 @@ public record NetworkAttachment(
         List<String> aliases,
         Optional<String> ipv4Address,
         Optional<String> ipv6Address,
-        Optional<String> settings) implements NetworkAttachmentBuilder.With {
+        Optional<String> settings)
+        implements NetworkAttachmentBuilder.With {
 
     /** Creates an attachment with default settings, whose addresses Swarm chooses. */
     public NetworkAttachment(String container, String network, List<String> aliases) {

@@ -21,7 +21,8 @@ public record OwnNode(
         int port,
         boolean manager,
         long epoch,
-        Availability availability) implements OwnNodeBuilder.With {
+        Availability availability)
+        implements OwnNodeBuilder.With {
 
     /** Returns the record for a node that no leader has listed yet, so that only its ID and address are known. */
     private static OwnNode unlisted(String id, Optional<String> address) {

@@ -49,7 +49,9 @@ public record SharedVolume(String serviceId, String containerId, State state) {
 
     /** Returns what remains true once the container has stopped, or empty if it has not overlapped with another. */
     public Optional<SharedVolume> asEnded() {
-        return Optional.of(new SharedVolume(serviceId, containerId, State.ENDED))
-                .filter(_ -> state == State.OVERLAPPING || state == State.ENDED);
+        if (state != State.OVERLAPPING && state != State.ENDED) {
+            return Optional.empty();
+        }
+        return Optional.of(new SharedVolume(serviceId, containerId, State.ENDED));
     }
 }

@@ -30,7 +30,8 @@ public record SwarmNode(
         long version,
         Set<String> labels,
         Optional<Manager> manager,
-        Traits traits) implements SwarmNodeBuilder.With {
+        Traits traits)
+        implements SwarmNodeBuilder.With {
 
     /** The label of a node that Holdfast has drained. */
     public static final String DRAINED = "holdfast.drained";
@@ -160,5 +161,9 @@ public record SwarmNode(
     /** Returns whether Holdfast or an operator has drained the node. */
     public boolean isDrained() {
         return isDrainedByHoldfast() || availability == Availability.DRAIN;
+    }
+
+    public boolean hasHostname(String name) {
+        return hostname.equals(Optional.of(name));
     }
 }

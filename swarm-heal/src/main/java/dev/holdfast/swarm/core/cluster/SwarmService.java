@@ -35,7 +35,8 @@ public record SwarmService(
         boolean updating,
         boolean localData,
         boolean oneShot,
-        Template template) implements SwarmServiceBuilder.With {
+        Template template)
+        implements SwarmServiceBuilder.With {
 
     /** The label that marks a pin. Its value is the host name in the constraint. */
     public static final String PIN_LABEL = "holdfast.pin";
@@ -233,6 +234,11 @@ public record SwarmService(
     public SwarmService toPersistentForm(boolean hasLocalData, boolean finished) {
         Map<String, String> kept = new HashMap<>(labels);
         kept.keySet().retainAll(Set.of(PIN_LABEL, UNSAVED_LABEL, ABANDON_LABEL, DATA_LABEL, ESSENTIAL_LABEL));
-        return with().labels(kept).ports(List.of()).version(0).localData(hasLocalData).oneShot(oneShot || finished).build();
+        return with().labels(kept)
+                .ports(List.of())
+                .version(0)
+                .localData(hasLocalData)
+                .oneShot(oneShot || finished)
+                .build();
     }
 }

@@ -144,4 +144,9 @@ public record SwarmSnapshot(
         return state == SwarmState.HAS_LEADER
                 && leader().filter(manager -> isOwnNode(manager.id())).isPresent();
     }
+
+    /** Returns whether the leader lists this node under the host name. */
+    public boolean isOwnHostname(String name) {
+        return self().filter(node -> node.hasHostname(name)).isPresent();
+    }
 }

@@ -32,7 +32,8 @@ public record SwarmTask(
         TaskState state,
         Optional<String> error,
         Instant timestamp,
-        boolean onOverlay) implements SwarmTaskBuilder.With {
+        boolean onOverlay)
+        implements SwarmTaskBuilder.With {
 
     /** Docker's error message for a task whose container is gone. */
     public static final String NO_CONTAINER = "No such container";
@@ -77,10 +78,6 @@ public record SwarmTask(
     public boolean isOnAnyOf(Set<String> nodes) {
         return nodeId.filter(nodes::contains).isPresent();
     }
-
-
-
-
 
     /** Returns a key that a task shares with its replacements within one service. */
     public String slotKey() {

@@ -33,7 +33,8 @@ public record HealConfig(
         Duration bootGrace,
         Duration patience,
         List<String> restartCommand,
-        RejoinMode rejoin) implements HealConfigBuilder.With {
+        RejoinMode rejoin)
+        implements HealConfigBuilder.With {
 
     /** The values of {@code swarm.heal.rejoin}. */
     public enum RejoinMode {
@@ -70,8 +71,6 @@ public record HealConfig(
                 /* restartCommand= */ List.of(),
                 RejoinMode.AUTO);
     }
-
-
 
     /** Returns the backoff after this many consecutive failures. It doubles with each one, up to the maximum. */
     public Duration backoffAfter(long failures) {

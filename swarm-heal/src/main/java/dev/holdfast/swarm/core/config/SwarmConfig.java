@@ -19,11 +19,8 @@ import java.util.Set;
  */
 @RecordBuilder
 public record SwarmConfig(
-        boolean enabled,
-        URI dockerHost,
-        Optional<InetAddress> advertiseAddress,
-        HealConfig heal,
-        Set<InetAddress> vips) implements SwarmConfigBuilder.With {
+        boolean enabled, URI dockerHost, Optional<InetAddress> advertiseAddress, HealConfig heal, Set<InetAddress> vips)
+        implements SwarmConfigBuilder.With {
 
     public static final URI DEFAULT_DOCKER_HOST = URI.create("unix:///var/run/docker.sock");
 

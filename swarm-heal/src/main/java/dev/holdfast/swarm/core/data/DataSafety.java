@@ -201,8 +201,10 @@ public final class DataSafety {
      */
     private static List<Operation.ServicePin> pinsFor(Stream<DataRisk> risks, TaskMap taskMap) {
         Optional<String> localHost = taskMap.nodeId().map(taskMap::hostOf);
+        Predicate<Operation.ServicePin> isRemote =
+                pin -> localHost.isEmpty() || !localHost.get().equals(pin.host());
         return risks.flatMap(risk -> risk.pin().stream())
-                .sorted(Comparator.comparing(pin -> !localHost.equals(Optional.of(pin.host()))))
+                .sorted(Comparator.comparing(isRemote::test))
                 .toList();
     }
 

@@ -27,9 +27,11 @@ final class CanQuarantine implements OverridableCondition {
 
     /** Returns the test, unless there is only one other manager, which cannot be a quorum and so is never blocked. */
     static Optional<PollRequest> pollRequest(World world) {
+        if (world.managers().size() <= 2) {
+            return Optional.empty();
+        }
         Duration interval = findObstacle(world).isPresent() ? RETRY_INTERVAL : IDLE_INTERVAL;
-        return Optional.of(new PollRequest(new Query.CheckBlocking(), interval))
-                .filter(_ -> world.managers().size() > 2);
+        return Optional.of(new PollRequest(new Query.CheckBlocking(), interval));
     }
 
     private static Optional<String> findObstacle(World world) {

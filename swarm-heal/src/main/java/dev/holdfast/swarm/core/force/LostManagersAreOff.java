@@ -56,12 +56,17 @@ public final class LostManagersAreOff implements OverridableCondition {
         if (world.transientState().operatorRequest() != OperatorRequest.IDLE) {
             return Optional.empty();
         }
-        return queryFor(world)
-                .filter(query -> isDue(query, world))
-                .filter(_ -> conditions.stream()
-                        .filter(condition -> !(condition instanceof LostManagersAreOff))
-                        .allMatch(condition -> condition.findObjection(world).isEmpty()))
-                .map(query -> new PollRequest(query, ForceEvidence.PROBE_INTERVAL));
+        Optional<Query.CheckFence> dueQuery = queryFor(world).filter(query -> isDue(query, world));
+        if (dueQuery.isEmpty() || !areOthersMet(conditions, world)) {
+            return Optional.empty();
+        }
+        return Optional.of(new PollRequest(dueQuery.get(), ForceEvidence.PROBE_INTERVAL));
+    }
+
+    private static boolean areOthersMet(List<ForceCondition> conditions, World world) {
+        return conditions.stream()
+                .filter(condition -> !(condition instanceof LostManagersAreOff))
+                .allMatch(condition -> condition.findObjection(world).isEmpty());
     }
 
     /** Returns the fence check for the managers that are lost now, or empty if no automatic recovery needs one. */

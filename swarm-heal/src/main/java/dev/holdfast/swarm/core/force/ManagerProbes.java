@@ -82,8 +82,7 @@ public final class ManagerProbes {
             return false;
         }
         Endpoint endpoint = manager.endpoint().get();
-        boolean failedVerification =
-                world.result(new Query.VerifyManagerCertificate(endpoint)).equals(Optional.of(false));
+        boolean failedVerification = world.queryResults().is(new Query.VerifyManagerCertificate(endpoint), false);
         ProbeHistory.ProbeResult probe =
                 world.result(new Query.ProbeManager(endpoint)).orElse(null);
         if (!failedVerification || probe == null || !probe.isReachable()) {

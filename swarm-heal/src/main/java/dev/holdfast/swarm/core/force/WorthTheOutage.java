@@ -48,8 +48,9 @@ final class WorthTheOutage implements OverridableCondition {
         if (!hostsExpectedBack.isEmpty()) {
             return Optional.of(new Plan.Wait(Reason.PLANNED_OUTAGE, String.join(", ", hostsExpectedBack), until));
         }
-        boolean nothingToInterrupt =
-                outage.runningServices() == 0 && outage.localContainers().equals(Optional.of(0));
+        boolean nothingToInterrupt = outage.runningServices() == 0
+                && outage.localContainers().isPresent()
+                && outage.localContainers().get() == 0;
         if (nothingToInterrupt || outage.needsLeader()) {
             return Optional.empty();
         }

@@ -14,6 +14,8 @@ import dev.holdfast.swarm.core.recovery.NodeHolds;
 import dev.holdfast.swarm.core.recovery.Recovery;
 import dev.holdfast.swarm.core.recovery.RejoinGossipRule;
 import dev.holdfast.swarm.core.rules.Rules;
+import dev.holdfast.swarm.core.time.Timed;
+import dev.holdfast.swarm.core.world.DockerState;
 import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.core.world.actions.ActionHistory;
 import dev.holdfast.swarm.core.world.queries.LocalFacts;
@@ -57,11 +59,11 @@ public final class HeartbeatFactory {
     private static Heartbeat.SwarmStatus swarmStatus(World world) {
         Optional<SwarmSnapshot> snapshot = world.docker().snapshot();
         Optional<SwarmSnapshot> fresh = freshSnapshot(world);
-        long stateMillis = world.docker()
-                .lastPoll()
-                .filter(_ -> fresh.isPresent())
-                .map(poll -> poll.receivedAt().since(poll.unchangedSince()).toMillis())
-                .orElse(0L);
+        long stateMillis = 0;
+        if (fresh.isPresent()) {
+            Timed<DockerState.PollResult> poll = world.docker().lastPoll().orElseThrow();
+            stateMillis = poll.receivedAt().since(poll.unchangedSince()).toMillis();
+        }
         // Peers need the log index only to choose the manager that performs the recovery, so it is omitted in any
         // other state.
         Optional<Long> lastLogIndex =
@@ -90,7 +92,7 @@ public final class HeartbeatFactory {
                 .isPresent();
         return new Heartbeat.Containers(
                 listsServices ? containers.map(TaskContainer::serviceIds) : Optional.empty(),
-                containers.filter(_ -> !isContainerListOverdue(world)).map(TaskContainer::dataByService),
+                isContainerListOverdue(world) ? Optional.empty() : containers.map(TaskContainer::dataByService),
                 world.sharedVolumes().keySet(),
                 TaskContainer.unreadyTaskIds(world.containers()),
                 world.successfulResult(new Query.ListStandaloneData()));
@@ -130,7 +132,7 @@ public final class HeartbeatFactory {
                 .filter(ActionHistory.Entry::succeeded)
                 .map(entry -> world.now().since(entry.startedAt()));
         Stream<Duration> byOperator = world.persistentState().foreignForce().stream()
-                .filter(force -> world.ownManager().map(Manager::name).equals(Optional.of(force.host())))
+                .filter(force -> isOwnManager(force.host(), world))
                 .map(force -> Duration.between(force.noticedAt(), world.now().wall()));
         return Stream.concat(byAgent, byOperator).min(Comparator.naturalOrder());
     }
@@ -138,5 +140,9 @@ public final class HeartbeatFactory {
     /** Returns the last snapshot unless it is stale, as it is while Docker hangs. */
     private static Optional<SwarmSnapshot> freshSnapshot(World world) {
         return world.docker().isFresh(world.now()) ? world.docker().snapshot() : Optional.empty();
+    }
+
+    private static boolean isOwnManager(String name, World world) {
+        return world.ownManager().filter(manager -> manager.name().equals(name)).isPresent();
     }
 }

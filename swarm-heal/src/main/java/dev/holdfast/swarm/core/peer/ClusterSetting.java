@@ -28,9 +28,11 @@ public record ClusterSetting(SettingKey key, String value, long generation, Stri
     }
 
     /** Returns false for an initial value from a host's configuration file, which has generation 0. */
-public boolean wasSetByOperator() { return generation > 0; }
+    public boolean wasSetByOperator() {
+        return generation > 0;
+    }
 
-/** Leaves out the value, because the alert URL is a secret. */
+    /** Leaves out the value, because the alert URL is a secret. */
     @Override
     public String toString() {
         return key.label() + "/" + generation;

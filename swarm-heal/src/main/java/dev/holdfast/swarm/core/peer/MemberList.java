@@ -35,7 +35,8 @@ import java.util.stream.Stream;
  */
 @RecordBuilder
 public record MemberList(
-        List<Member> entries, Signing signing, List<AllowedAddress> addresses, List<ClusterSetting> settings) implements MemberListBuilder.With {
+        List<Member> entries, Signing signing, List<AllowedAddress> addresses, List<ClusterSetting> settings)
+        implements MemberListBuilder.With {
     public static final MemberList EMPTY = new MemberList(List.of(), Signing.OFF, List.of(), List.of());
 
     /**
@@ -100,8 +101,6 @@ public record MemberList(
     public MemberList filterSettings(Predicate<ClusterSetting> test) {
         return withSettings(settings.stream().filter(test).toList());
     }
-
-
 
     /** Increments a counter without overflowing. A faulty or malicious host may have sent the maximum value. */
     private static long increment(long counter) {

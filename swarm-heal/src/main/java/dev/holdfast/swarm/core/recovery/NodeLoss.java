@@ -54,8 +54,10 @@ final class NodeLoss {
 
     /** Returns since when the node's Docker has been unresponsive, unless the node's agent contradicts the probe. */
     private static Optional<Timestamp> findDockerOutage(SwarmNode node, World world) {
-        return NodeLookup.dockerUnresponsiveSince(node, world)
-                .filter(_ -> isInDoubt(node, KnownPeers.PRESENCE_TIMEOUT, world));
+        if (!isInDoubt(node, KnownPeers.PRESENCE_TIMEOUT, world)) {
+            return Optional.empty();
+        }
+        return NodeLookup.dockerUnresponsiveSince(node, world);
     }
 
     /**
@@ -126,11 +128,12 @@ final class NodeLoss {
      * from when Docker stopped responding, which may be long after the agent's last report.
      */
     static Optional<Timestamp> findSilence(SwarmNode node, World world) {
-        return findLastReportOfSilentAgent(node, world)
-                .filter(_ -> !NodeLookup.dockerResponds(node, world))
-                .map(reportedAt ->
-                        NodeLookup.dockerUnresponsiveSince(node, world).orElse(reportedAt))
-                .map(since -> since.plus(Timing.HEARTBEAT_TIMEOUT));
+        Optional<Timestamp> lastReport = findLastReportOfSilentAgent(node, world);
+        if (lastReport.isEmpty() || NodeLookup.dockerResponds(node, world)) {
+            return Optional.empty();
+        }
+        Timestamp since = NodeLookup.dockerUnresponsiveSince(node, world).orElse(lastReport.get());
+        return Optional.of(since.plus(Timing.HEARTBEAT_TIMEOUT));
     }
 
     private static Optional<Timestamp> findLastReportOfSilentAgent(SwarmNode node, World world) {

@@ -108,9 +108,12 @@ public final class PinRule implements Rule {
         boolean due = last.forceEntry().succeeded()
                 && !last.hasTried(Action.PIN)
                 && last.isYoungerThan(Timing.RESTART_DELAY.plus(ServiceHomes.MAX_TIME_ELSEWHERE));
-        Optional<String> thisHost = world.self().flatMap(SwarmNode::hostname);
+        Optional<SwarmNode> self = world.self();
+        if (!due || self.isEmpty()) {
+            return List.of();
+        }
         return last.force().pins().stream()
-                .filter(pin -> due && thisHost.equals(Optional.of(pin.host())))
+                .filter(pin -> self.get().hasHostname(pin.host()))
                 .toList();
     }
 

@@ -55,12 +55,14 @@ public final class RejoinGossipRule implements Rule {
         }
         // A manager that has dropped itself must check that the restart endangers no data. In the other cases, the
         // manager that drained this node has already made that check.
-        return world.nodeId()
-                .filter(_ -> isDroppedManager(world))
-                .flatMap(nodeId -> DataSafety.checkLeave(world, nodeId))
-                .filter(Plan.Refuse.class::isInstance)
-                .orElseGet(() ->
-                        RecoverRule.restartDocker(world, Reason.OVERLAY_PARTITIONED, RequiredPolicy.AT_LEAST_MANUAL));
+        if (world.nodeId().isPresent() && isDroppedManager(world)) {
+            Optional<Plan> objection =
+                    DataSafety.checkLeave(world, world.nodeId().get());
+            if (objection.isPresent() && objection.get() instanceof Plan.Refuse refusal) {
+                return refusal;
+            }
+        }
+        return RecoverRule.restartDocker(world, Reason.OVERLAY_PARTITIONED, RequiredPolicy.AT_LEAST_MANUAL);
     }
 
     @Override
@@ -216,9 +218,10 @@ public final class RejoinGossipRule implements Rule {
      */
     private static boolean runsOnKnownManager(Heartbeat report, World world) {
         Optional<String> address = report.swarm().nodeAddress();
-        return world.peers().isAt(report.agent(), address)
+        return address.isPresent()
+                && world.peers().isAt(report.agent(), address)
                 && Manager.endpoints(world.membership().others())
-                        .anyMatch(manager -> address.equals(Optional.of(manager.host())));
+                        .anyMatch(manager -> manager.host().equals(address.get()));
     }
 
     /**

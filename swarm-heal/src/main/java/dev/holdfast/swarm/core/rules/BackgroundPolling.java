@@ -54,7 +54,7 @@ public final class BackgroundPolling {
 
     /** Returns the queries to poll now, each with its interval. */
     public static List<PollRequest> pollRequests(World world) {
-        boolean canWrite = world.result(new Query.CheckStorage()).equals(Optional.of(StorageStatus.HEALTHY));
+        boolean canWrite = world.queryResults().is(new Query.CheckStorage(), StorageStatus.HEALTHY);
         List<PollRequest> requests = new ArrayList<>();
         requests.add(new PollRequest(new Query.PollDocker(), swarmStateInterval(world)));
         requests.add(new PollRequest(new Query.CheckStorage(), canWrite ? SLOW_INTERVAL : NORMAL_INTERVAL));

@@ -25,6 +25,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /** Builds this agent's {@link ManagerReport} from the {@link World}. */
@@ -51,13 +52,14 @@ public final class OwnManagerReport {
         addresses.removeAll(world.config().vips());
         QuarantineTracking tracking = world.transientState().quarantine();
         Quarantine stored = tracking.stored();
+        Predicate<String> isOwnId = id -> nodeId.isPresent() && nodeId.get().equals(id);
         // A survivor is let in once it reports the fork, so it must not report one that it cannot enforce.
         List<Fork> forks = stored.forks().stream()
-                .filter(fork -> tracking.blockFailure().isEmpty() || nodeId.equals(Optional.of(fork.forcerId())))
+                .filter(fork -> tracking.blockFailure().isEmpty() || isOwnId.test(fork.forcerId()))
                 .toList();
         return new ManagerReport(
                 members.stream()
-                        .filter(member -> nodeId.equals(Optional.of(member.id())))
+                        .filter(member -> isOwnId.test(member.id()))
                         .map(Manager::name)
                         .findFirst()
                         .orElse(""),
@@ -93,15 +95,13 @@ public final class OwnManagerReport {
     }
 
     private static Optional<ManagerReport.Side> findSide(World world) {
-        return world.docker()
-                .snapshotWithLeader()
-                .filter(_ -> world.docker().isFresh(world.now()))
-                .flatMap(SwarmSnapshot::leader)
-                .map(leader -> {
-                    Optional<SwarmContents> contents = currentContents(world);
-                    return new ManagerReport.Side(
-                            leader.id(), contents, contents.isPresent() ? statefulServices(world) : Map.of());
-                });
+        Optional<Manager> leader = world.docker().snapshotWithLeader().flatMap(SwarmSnapshot::leader);
+        if (leader.isEmpty() || !world.docker().isFresh(world.now())) {
+            return Optional.empty();
+        }
+        Optional<SwarmContents> contents = currentContents(world);
+        return Optional.of(new ManagerReport.Side(
+                leader.get().id(), contents, contents.isPresent() ? statefulServices(world) : Map.of()));
     }
 
     /** Returns the contents if they and the tasks have just been listed, and no change has been announced since. */
@@ -112,8 +112,7 @@ public final class OwnManagerReport {
                 .filter(result -> result.receivedAt().isFresh(CONTENTS_MAX_AGE, world.now())
                         && !world.queryResults().hasEventSince(query, result.requestedAt()))
                 .isPresent();
-        return world.successfulResult(query)
-                .filter(_ -> isCurrent && world.workload().isPresent());
+        return isCurrent && world.workload().isPresent() ? world.successfulResult(query) : Optional.empty();
     }
 
     /** Leaves out the services that clients depend on, which also move when a single host fails. */

@@ -37,7 +37,7 @@ final class QuarantinePolling {
         List<PollRequest> requests = new ArrayList<>();
         for (OldManager manager : quarantine.blockedManagers()) {
             Query.ProbeSwarmPort probe = new Query.ProbeSwarmPort(manager.endpoint());
-            boolean isSilent = world.result(probe).equals(Optional.of(PortOutcome.SILENT));
+            boolean isSilent = world.queryResults().is(probe, PortOutcome.SILENT);
             requests.add(new PollRequest(probe, isSilent ? SILENT_PORT_INTERVAL : ACTIVE_INTERVAL));
         }
         if (quarantine.phase() == Phase.ACTIVE) {
@@ -79,10 +79,13 @@ final class QuarantinePolling {
         }
         boolean isFellowManager =
                 world.hasLeader() && world.otherManagers().stream().anyMatch(manager -> peer.isFromNode(manager.id()));
+        if (!isFellowManager) {
+            return Optional.empty();
+        }
         boolean isKnown = world.result(new Query.GetManagerReport(peer.agent()))
                 .flatMap(report -> report)
                 .isPresent();
-        return Optional.of(isKnown ? ADDRESS_INTERVAL : RETRY_INTERVAL).filter(_ -> isFellowManager);
+        return Optional.of(isKnown ? ADDRESS_INTERVAL : RETRY_INTERVAL);
     }
 
     private static boolean hasQuarantine(Heartbeat peer) {

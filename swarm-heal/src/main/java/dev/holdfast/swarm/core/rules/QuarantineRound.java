@@ -93,15 +93,12 @@ public final class QuarantineRound {
                 .isPresent()) {
             return Activity.FORCING;
         }
-        Timed<DockerState.PollResult> poll = world.docker()
-                .lastPoll()
-                .filter(_ -> world.docker().isFresh(world.now()))
-                .orElse(null);
+        Timed<DockerState.PollResult> poll = world.docker().lastPoll().orElse(null);
         boolean isLeaving = world.history()
                 .running()
                 .filter(entry -> entry.action() == Action.LEAVE)
                 .isPresent();
-        if (poll == null || isLeaving) {
+        if (poll == null || !world.docker().isFresh(world.now()) || isLeaving) {
             return Activity.UNKNOWN;
         }
         if (OwnManagerReport.hasLeftToRejoin(world)) {

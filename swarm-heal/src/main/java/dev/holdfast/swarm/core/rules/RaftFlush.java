@@ -33,8 +33,10 @@ public final class RaftFlush {
                 .filter(SwarmSnapshot::selfIsLeader)
                 .isPresent();
         // A recovery relies on a short log after its Raft snapshot. The write follows once the recovery is over.
-        return Optional.of(new PollRequest(new Query.FlushRaftLog(), INTERVAL))
-                .filter(_ -> isLeader && world.policy().repairsAutomatically() && !Recovery.isHealing(world));
+        if (!isLeader || !world.policy().repairsAutomatically() || Recovery.isHealing(world)) {
+            return Optional.empty();
+        }
+        return Optional.of(new PollRequest(new Query.FlushRaftLog(), INTERVAL));
     }
 
     /** Returns the changes that this agent knows of, given the current version of the Swarm's settings. */
@@ -47,7 +49,7 @@ public final class RaftFlush {
 
     /** Returns whether the Swarm may have been changed since the last write. */
     public static boolean isDue(long settingsVersion, World world) {
-        return !world.successfulResult(new Query.FlushRaftLog())
-                .equals(Optional.of(findChanges(settingsVersion, world)));
+        Optional<Query.FlushRaftLog.Changes> flushed = world.successfulResult(new Query.FlushRaftLog());
+        return flushed.isEmpty() || !flushed.get().equals(findChanges(settingsVersion, world));
     }
 }

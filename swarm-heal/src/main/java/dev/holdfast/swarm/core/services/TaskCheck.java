@@ -104,9 +104,11 @@ public final class TaskCheck {
      */
     Optional<CheckResult> result(boolean hasLeftover) {
         if (summary.isHealthy()) {
+            if (!service.wantsTasks()) {
+                return Optional.empty();
+            }
             return Optional.of(
-                            CheckResult.ofService(Kind.TASKS, service.name(), true, summary.describe(service.name())))
-                    .filter(_ -> service.wantsTasks());
+                    CheckResult.ofService(Kind.TASKS, service.name(), true, summary.describe(service.name())));
         }
         if (summary.crashLooping()) {
             return Optional.of(failure(hasLeftover));
@@ -126,14 +128,14 @@ public final class TaskCheck {
                 .flatMap(task -> states.findLostNode(task).stream())
                 .filter(SwarmNode::isUnknown)
                 .toList();
-        return unknownNodes.stream()
-                .findFirst()
-                .filter(_ -> unknownNodes.size() >= summary.missing())
-                .map(node -> notKnownYet(
-                        service,
-                        Optional.of(node.id()),
-                        service.name() + " has a task on " + node.name()
-                                + ", which has not reported to the leader yet"));
+        if (unknownNodes.isEmpty() || unknownNodes.size() < summary.missing()) {
+            return Optional.empty();
+        }
+        SwarmNode node = unknownNodes.getFirst();
+        return Optional.of(notKnownYet(
+                service,
+                Optional.of(node.id()),
+                service.name() + " has a task on " + node.name() + ", which has not reported to the leader yet"));
     }
 
     /** Returns "not known yet" if all missing tasks are just starting, as in an ordinary deploy. */

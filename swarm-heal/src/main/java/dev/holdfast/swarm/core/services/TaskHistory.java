@@ -128,11 +128,14 @@ public final class TaskHistory {
     /** Returns the lost node that the slot's last task ran on, unless the slot's tasks keep failing anyway. */
     private static Optional<String> findLostNode(List<SwarmTask> slot, Set<String> lostNodes) {
         // Skip the replacement that is pending, or is starting on another node.
-        return newest(slot.stream()
+        Optional<String> lostNode = newest(slot.stream()
                         .filter(task -> task.nodeId().isPresent() && (!task.isWanted() || task.isOnAnyOf(lostNodes))))
                 .flatMap(SwarmTask::nodeId)
-                .filter(lostNodes::contains)
-                .filter(_ -> failuresSinceLastRun(slot).count() < REPEATED_FAILURES);
+                .filter(lostNodes::contains);
+        if (lostNode.isEmpty() || failuresSinceLastRun(slot).count() >= REPEATED_FAILURES) {
+            return Optional.empty();
+        }
+        return lostNode;
     }
 
     /**

@@ -84,8 +84,10 @@ public record PersistentState(
         List<Manager> previousManagers = knownManagers.managersFor(snapshot.nodeId());
         LeaderWait previousWait = world.transientState().leaderWait();
         long previousEpoch = raftState.version().epoch();
-        Optional<ForeignForce> newForce = ForeignForceDetector.detect(previousManagers, previousWait, poll.get())
-                .filter(_ -> !ForeignForceDetector.mayBeOwnForce(previousEpoch, world));
+        Optional<ForeignForce> newForce = ForeignForceDetector.detect(previousManagers, previousWait, poll.get());
+        if (newForce.isPresent() && ForeignForceDetector.mayBeOwnForce(previousEpoch, world)) {
+            newForce = Optional.empty();
+        }
         PersistentState next = new PersistentState(
                 everInSwarm || inSwarm,
                 poll.get().value().dataFolder().orElse(dataFolder),

@@ -1,8 +1,8 @@
 package dev.holdfast.swarm.core.cluster;
 
-import org.junit.jupiter.api.Test;
-
 import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
 
 class AddressTextTest {
     @Test

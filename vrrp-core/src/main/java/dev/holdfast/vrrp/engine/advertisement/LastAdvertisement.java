@@ -67,7 +67,7 @@ public final class LastAdvertisement {
 
     /** Returns the sender, or empty if no advertisement has arrived since the given time. */
     public Optional<IpAddress> senderSince(long nanos) {
-        return sender().filter(_ -> atNanos - nanos > 0);
+        return atNanos - nanos > 0 ? sender() : Optional.empty();
     }
 
     /** Returns the time since the last advertisement. */

@@ -1,7 +1,7 @@
 package dev.holdfast.vrrp.engine.spec;
 
-import io.soabase.recordbuilder.core.RecordBuilder;
 import dev.holdfast.vrrp.net.IpAddress;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.Optional;
 
 /**
@@ -24,7 +24,8 @@ public record AddressOptions(
         int scope,
         Optional<IpAddress> broadcast,
         boolean prefixRoute,
-        Optional<Boolean> deprecated) implements AddressOptionsBuilder.With {
+        Optional<Boolean> deprecated)
+        implements AddressOptionsBuilder.With {
     /** RT_SCOPE_UNIVERSE. */
     public static final int GLOBAL = 0;
 

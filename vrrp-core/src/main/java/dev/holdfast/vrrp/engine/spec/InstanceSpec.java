@@ -1,6 +1,5 @@
 package dev.holdfast.vrrp.engine.spec;
 
-import io.soabase.recordbuilder.core.RecordBuilder;
 import dev.holdfast.vrrp.election.RouterSettings;
 import dev.holdfast.vrrp.election.TimerMath;
 import dev.holdfast.vrrp.election.VrrpState;
@@ -9,11 +8,11 @@ import dev.holdfast.vrrp.wire.Advertisement;
 import dev.holdfast.vrrp.wire.Authentication;
 import dev.holdfast.vrrp.wire.HmacSettings;
 import dev.holdfast.vrrp.wire.VrrpVersion;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The configuration of one VRRP instance. The engine compares specs to find out what a reload has changed.
@@ -72,21 +71,22 @@ public record InstanceSpec(
         ReceiveChecks receiveChecks,
         boolean v3ChecksumAsV2,
         int number,
-        Optional<VirtualMac> virtualMac) implements InstanceSpecBuilder.With {
+        Optional<VirtualMac> virtualMac)
+        implements InstanceSpecBuilder.With {
 
     /** The automatic VIP lifetime at the default advertisement interval. */
     private static final long USUAL_VIP_LIFETIME_SECONDS = 4;
 
     /** Stands for the {@link #automaticVipLifetime} in a builder, whose other settings may still change. */
-private static final Duration AUTOMATIC_VIP_LIFETIME = Duration.ofSeconds(Long.MIN_VALUE);
+    private static final Duration AUTOMATIC_VIP_LIFETIME = Duration.ofSeconds(Long.MIN_VALUE);
 
-public InstanceSpec {
-if (vipLifetime.equals(AUTOMATIC_VIP_LIFETIME)) { vipLifetime = automaticVipLifetime(version, priority, advertisementInterval); }
-addresses = List.copyOf(addresses);
+    public InstanceSpec {
+        if (vipLifetime.equals(AUTOMATIC_VIP_LIFETIME)) {
+            vipLifetime = automaticVipLifetime(version, priority, advertisementInterval);
+        }
+        addresses = List.copyOf(addresses);
         excludedAddresses = List.copyOf(excludedAddresses);
     }
-
-
 
     /** Returns the virtual router's identity, which is unique on a host and independent of the instance's name. */
     public RouterId id() {
@@ -146,14 +146,30 @@ addresses = List.copyOf(addresses);
      */
     public static InstanceSpecBuilder builder(String name, String interfaceName, int virtualRouterId) {
         return InstanceSpecBuilder.builder()
-.name(name).interfaceName(interfaceName).virtualRouterId(virtualRouterId).version(VrrpVersion.V2).family(IpFamily.IPV4).priority(100)
-.advertisementInterval(Duration.ofSeconds(1)).downTimerAdvertisements(RouterSettings.DEFAULT_DOWN_TIMER_ADVERTISEMENTS)
-.initialState(VrrpState.BACKUP).preempt(true).preemptDelay(Duration.ZERO).addresses(List.of()).excludedAddresses(List.of())
-.transport(new Transport.Multicast(Optional.empty())).authentication(new Authentication.None()).promoteSecondaries(true).followsInterface(true)
-.vipLifetime(AUTOMATIC_VIP_LIFETIME).announcements(AnnounceSpec.DEFAULT).hmac(Optional.empty()).rivals(RivalPolicy.DEFAULT).receiveChecks(ReceiveChecks.DEFAULT).virtualMac(Optional.empty());
+                .name(name)
+                .interfaceName(interfaceName)
+                .virtualRouterId(virtualRouterId)
+                .version(VrrpVersion.V2)
+                .family(IpFamily.IPV4)
+                .priority(100)
+                .advertisementInterval(Duration.ofSeconds(1))
+                .downTimerAdvertisements(RouterSettings.DEFAULT_DOWN_TIMER_ADVERTISEMENTS)
+                .initialState(VrrpState.BACKUP)
+                .preempt(true)
+                .preemptDelay(Duration.ZERO)
+                .addresses(List.of())
+                .excludedAddresses(List.of())
+                .transport(new Transport.Multicast(Optional.empty()))
+                .authentication(new Authentication.None())
+                .promoteSecondaries(true)
+                .followsInterface(true)
+                .vipLifetime(AUTOMATIC_VIP_LIFETIME)
+                .announcements(AnnounceSpec.DEFAULT)
+                .hmac(Optional.empty())
+                .rivals(RivalPolicy.DEFAULT)
+                .receiveChecks(ReceiveChecks.DEFAULT)
+                .virtualMac(Optional.empty());
     }
-
-
 
     /**
      * How a MASTER responds to another MASTER's advertisements; see {@link dev.holdfast.vrrp.election.RouterSettings}.

@@ -1,9 +1,9 @@
 package dev.holdfast.vrrp.engine.spec;
 
-import io.soabase.recordbuilder.core.RecordBuilder;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.net.IpFamily;
 import dev.holdfast.vrrp.net.IpPrefix;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -14,7 +14,8 @@ import java.util.stream.Stream;
  * @param prefixLength 0..32, or 0..128 for IPv6
  */
 @RecordBuilder
-public record VipAddress(IpAddress address, int prefixLength, AddressOptions options) implements VipAddressBuilder.With {
+public record VipAddress(IpAddress address, int prefixLength, AddressOptions options)
+        implements VipAddressBuilder.With {
     private static final int IPV6_HOST = 128;
 
     public VipAddress {
@@ -46,8 +47,6 @@ public record VipAddress(IpAddress address, int prefixLength, AddressOptions opt
     public VipAddress(IpAddress address, int prefixLength) {
         this(address, prefixLength, AddressOptions.none());
     }
-
-
 
     /** Returns whether the host should avoid this VIP as a source address. */
     public boolean isDeprecated() {

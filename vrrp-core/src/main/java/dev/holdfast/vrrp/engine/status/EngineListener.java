@@ -16,8 +16,7 @@ public interface EngineListener {
      *
      * @param detail supplements the reason in the log, for example "10.0.0.61 has priority 100". It may be empty
      */
-    void stateChanged(
-            InstanceSpec instance, VrrpState from, VrrpState to, TransitionReason reason, String detail);
+    void stateChanged(InstanceSpec instance, VrrpState from, VrrpState to, TransitionReason reason, String detail);
 
     /**
      * Called after {@link #stateChanged} if the instance has entered or left the MASTER state.
@@ -27,11 +26,7 @@ public interface EngineListener {
      * @param silence the time since that advertisement
      */
     void moved(
-            InstanceSpec instance,
-            boolean taken,
-            TransitionReason reason,
-            Optional<IpAddress> other,
-            Duration silence);
+            InstanceSpec instance, boolean taken, TransitionReason reason, Optional<IpAddress> other, Duration silence);
 
     /**
      * Called when a competing MASTER has been silent for a few seconds, and this instance has remained MASTER

@@ -226,8 +226,8 @@ class AddressInstallerTest {
 
     @Test
     void missingDeviceFailsOnlyItsAddresses() {
-        VipAddress elsewhere =
-                VipAddress.parse("10.77.1.100/24").withOptions(AddressOptions.none().on("eth1"));
+        VipAddress elsewhere = VipAddress.parse("10.77.1.100/24")
+                .withOptions(AddressOptions.none().on("eth1"));
         AddressInstaller.Outcome outcome = installer.acquire(
                 vip -> vip.equals(elsewhere) ? 0 : ETH0, List.of(elsewhere, VIP.getFirst()), LIFETIME);
         assertThat(outcome.failed())
@@ -240,8 +240,8 @@ class AddressInstallerTest {
     void releasesLastAddressOfDedicatedDevice() {
         // Before Linux 5.18, the kernel does not record who added an address.
         givenAddress("10.77.0.11", 24, 0);
-        VipAddress vip =
-                VipAddress.parse("10.77.0.11/24").withOptions(AddressOptions.none().on("eth1"));
+        VipAddress vip = VipAddress.parse("10.77.0.11/24")
+                .withOptions(AddressOptions.none().on("eth1"));
         installer.release(_ -> ETH0, List.of(vip), false);
         assertThat(calls).containsExactly("remove 10.77.0.11/24");
     }

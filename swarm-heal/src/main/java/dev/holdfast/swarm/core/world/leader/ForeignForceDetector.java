@@ -66,9 +66,11 @@ public final class ForeignForceDetector {
         boolean removedWithoutLeader = previousWait.leaderLost()
                 && previousWait.since().hasReachedAge(LeaderWait.MAX_DETECTION_SKEW, poll.receivedAt())
                 && otherNodes.stream().noneMatch(SwarmNode::isReady);
+        if (!removedWithoutDemotion && !removedWithoutLeader) {
+            return Optional.empty();
+        }
         long noticedAt = poll.receivedAt().wall().getEpochSecond();
-        return Optional.of(new ForeignForce(snapshot.managers().getFirst().name(), noticedAt))
-                .filter(_ -> removedWithoutDemotion || removedWithoutLeader);
+        return Optional.of(new ForeignForce(snapshot.managers().getFirst().name(), noticedAt));
     }
 
     /** Returns whether this agent may itself have run the forced recovery that a poll has revealed. */

@@ -1,6 +1,5 @@
 package dev.holdfast.swarm.core.world.leader;
 
-import io.soabase.recordbuilder.core.RecordBuilder;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.Witness;
@@ -10,6 +9,7 @@ import dev.holdfast.swarm.core.world.DockerState;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.core.world.queries.Query;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -44,7 +44,8 @@ public record LeaderWait(
         boolean leaderLost,
         DockerStartup startup,
         Optional<Timestamp> cutOffSince,
-        Optional<NewerStateEvidence> newerState) implements LeaderWaitBuilder.With {
+        Optional<NewerStateEvidence> newerState)
+        implements LeaderWaitBuilder.With {
     /** Two agents may notice the same loss of the leader this far apart. */
     public static final Duration MAX_DETECTION_SKEW = SwarmSnapshot.MAX_AGE.multipliedBy(2);
 
@@ -88,7 +89,11 @@ public record LeaderWait(
             return withStartup(startup.update(snapshot, world));
         }
 
-        return with().since(hasLeaderElsewhere(world) ? world.now() : since).leaderLost(true).startup(startup.update(snapshot, world)).newerState(NewerStateEvidence.find(world).or(() -> newerState)).build();
+        return with().since(hasLeaderElsewhere(world) ? world.now() : since)
+                .leaderLost(true)
+                .startup(startup.update(snapshot, world))
+                .newerState(NewerStateEvidence.find(world).or(() -> newerState))
+                .build();
     }
 
     private static boolean hasLeaderElsewhere(World world) {
@@ -116,6 +121,4 @@ public record LeaderWait(
                         .map(result -> result.outcome() == Witness.Outcome.ANSWERED)
                         .orElse(reachedAllBefore));
     }
-
-
 }

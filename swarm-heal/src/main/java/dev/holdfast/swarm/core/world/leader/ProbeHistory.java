@@ -1,6 +1,5 @@
 package dev.holdfast.swarm.core.world.leader;
 
-import io.soabase.recordbuilder.core.RecordBuilder;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.ProbeOutcome;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
@@ -8,6 +7,7 @@ import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.core.world.queries.Query;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.Collections;
@@ -38,7 +38,8 @@ public record ProbeHistory(
         Map<Endpoint, ManagerHistory> managers,
         Set<Route> provenDetours,
         Optional<Timestamp> oneWayPartitionAt,
-        boolean partitionFoundByThisRun) implements ProbeHistoryBuilder.With {
+        boolean partitionFoundByThisRun)
+        implements ProbeHistoryBuilder.With {
     public static final ProbeHistory EMPTY = new ProbeHistory(Map.of(), Set.of(), Optional.empty(), false);
 
     /** The shortest gap that counts as an outage. It is longer than the gap that a lost packet causes. */
@@ -151,7 +152,8 @@ public record ProbeHistory(
 
     private ProbeHistory withOneWayPartition(OneWayPartition.UnreachableRouters routers, Timestamp at) {
         boolean advertisementsArriveNow = !routers.advertising().isEmpty();
-        return withOneWayPartitionAt(Optional.of(at)).withPartitionFoundByThisRun(partitionFoundByThisRun || advertisementsArriveNow);
+        return withOneWayPartitionAt(Optional.of(at))
+                .withPartitionFoundByThisRun(partitionFoundByThisRun || advertisementsArriveNow);
     }
 
     private ProbeHistory withDetourIfProven(ProbeResult probe) {
@@ -181,6 +183,4 @@ public record ProbeHistory(
                 .removeIf(manager -> leaderIsBack || !activeQueries.contains(new Query.ProbeManager(manager).key()));
         return withManagers(Collections.unmodifiableMap(next));
     }
-
-
 }

@@ -26,6 +26,12 @@ public record QueryResults(Map<Query.Key, Timed<?>> byQuery, Map<Query.EventType
         return Optional.ofNullable((Timed<T>) byQuery.get(query.key()));
     }
 
+    /** Returns whether the latest result of the query has this value. That is false if none has arrived yet. */
+    public <T> boolean is(Query<T> query, T value) {
+        Timed<?> result = byQuery.get(query.key());
+        return result != null && result.value().equals(value);
+    }
+
     /** Returns whether Docker has sent an event after {@code time} that may have changed the query's result. */
     public boolean hasEventSince(Query<?> query, Timestamp time) {
         for (var event : lastEvents.entrySet()) {

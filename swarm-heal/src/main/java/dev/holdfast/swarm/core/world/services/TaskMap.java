@@ -1,7 +1,5 @@
 package dev.holdfast.swarm.core.world.services;
 
-import io.soabase.recordbuilder.core.RecordBuilder;
-import java.util.Collection;
 import dev.holdfast.swarm.core.cluster.Availability;
 import dev.holdfast.swarm.core.cluster.DataLocation;
 import dev.holdfast.swarm.core.cluster.Placements;
@@ -17,9 +15,11 @@ import dev.holdfast.swarm.core.world.PersistentState;
 import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.core.world.nodes.KnownPeers;
 import dev.holdfast.swarm.core.world.queries.Query;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -97,7 +97,8 @@ public record TaskMap(
             boolean active,
             Instant firstListedAt,
             Optional<Instant> drainedSince,
-            Optional<Instant> downSince) implements TaskMapNodeBuilder.With {
+            Optional<Instant> downSince)
+            implements TaskMapNodeBuilder.With {
 
         /**
          * Returns whether two different hosts share a name. A host that rejoins at a new address also has two entries,
@@ -212,20 +213,26 @@ public record TaskMap(
         return node != null && node.active() && service.isAllowedOn(id);
     }
 
+    public boolean isOwnNode(String id) {
+        return nodeId.equals(Optional.of(id));
+    }
+
     /** Returns whether the service runs, only on nodes that are ready, and has no task that is still starting. */
     public boolean isRunning(Service service) {
-return isSettledOn(service.runningOn(), service);
+        return isSettledOn(service.runningOn(), service);
     }
 
     /** Like {@link #isRunning}, but also true for a periodic job whose next task waits on a node that is up. */
     public boolean isPlaced(Service service) {
-return isSettledOn(service.placedOn(), service);
+        return isSettledOn(service.placedOn(), service);
     }
 
     private boolean isSettledOn(Collection<String> nodeIds, Service service) {
         return !nodeIds.isEmpty()
                 && service.startingOn().isEmpty()
-                && nodeIds.stream().map(nodes::get).allMatch(node -> node != null && node.downSince().isEmpty());
+                && nodeIds.stream()
+                        .map(nodes::get)
+                        .allMatch(node -> node != null && node.downSince().isEmpty());
     }
 
     public TaskMap update(Query<?> completedQuery, World world) {
