@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.holdfast.swarm.SwarmFixtures;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.config.Witness;
+import dev.holdfast.swarm.host.FakeAddresses;
 import dev.holdfast.swarm.probe.WitnessProbe.NetworkWitnessProbe;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -20,12 +21,13 @@ import org.junit.jupiter.api.Test;
  * fake ARP check.
  */
 class WitnessProbeTest {
+    private static final FakeAddresses NO_ADDRESSES = FakeAddresses.withoutRoutes(Set.of());
     private static final Optional<InetAddress> NO_SWARM_ADDRESS = Optional.empty();
 
     @Test
     void acceptsNeighborButNotOwnAddressAsWitness() {
-        WitnessProbe probe =
-                new NetworkWitnessProbe(() -> Set.of(SwarmFixtures.ip("10.0.0.1")), WitnessProbeTest::arpSucceeds);
+        WitnessProbe probe = new NetworkWitnessProbe(
+                FakeAddresses.withoutRoutes(Set.of(SwarmFixtures.ip("10.0.0.1"))), WitnessProbeTest::arpSucceeds);
         assertThat(probe.probe(new Witness.Host(SwarmFixtures.ip("10.0.0.1")), NO_SWARM_ADDRESS)
                         .outcome())
                 .isEqualTo(Witness.Outcome.SELF);
@@ -44,7 +46,7 @@ class WitnessProbeTest {
     void rejectsNameThatResolvesToThisHost() throws Exception {
         try (ServerSocket service = new ServerSocket(0, 1, InetAddress.getByName("localhost"))) {
             Witness witness = new Witness.Tcp(new Endpoint("localhost", service.getLocalPort()));
-            assertThat(new NetworkWitnessProbe(Set::of, WitnessProbeTest::arpSucceeds)
+            assertThat(new NetworkWitnessProbe(NO_ADDRESSES, WitnessProbeTest::arpSucceeds)
                             .probe(witness, NO_SWARM_ADDRESS)
                             .outcome())
                     .isEqualTo(Witness.Outcome.SELF);
@@ -58,7 +60,7 @@ class WitnessProbeTest {
                 .isTrue();
         assertThat(NetworkWitnessProbe.isRoutedVia(SwarmFixtures.ip("127.0.0.2"), SwarmFixtures.ip("192.0.2.1")))
                 .isFalse();
-        WitnessProbe probe = new NetworkWitnessProbe(Set::of, WitnessProbeTest::arpSucceeds);
+        WitnessProbe probe = new NetworkWitnessProbe(NO_ADDRESSES, WitnessProbeTest::arpSucceeds);
         assertThat(probe.probe(
                                 new Witness.Host(SwarmFixtures.ip("240.0.0.1")),
                                 Optional.of(SwarmFixtures.ip("127.0.0.1")))
@@ -69,7 +71,7 @@ class WitnessProbeTest {
     @Test
     void reportsUnreachableWitness() {
         // The kernel refuses to probe the broadcast address, so no packet leaves this machine.
-        WitnessProbe probe = new NetworkWitnessProbe(Set::of, WitnessProbeTest::arpFails);
+        WitnessProbe probe = new NetworkWitnessProbe(NO_ADDRESSES, WitnessProbeTest::arpFails);
         assertThat(probe.probe(new Witness.Host(SwarmFixtures.ip("255.255.255.255")), NO_SWARM_ADDRESS)
                         .outcome())
                 .isEqualTo(Witness.Outcome.SILENT);
