@@ -113,7 +113,7 @@ class HoconLoaderTest {
                         List.of(IpAddress.parse("10.0.0.61"), IpAddress.parse("10.0.0.62"))))
                 .authentication(new Authentication.Pass("1161"))
                 .vipLifetime(Duration.ofSeconds(10))
-                .virtualMac(new VirtualMac("vip", 0x020000000033L, VirtualMac.Transmit.BASE))
+                .virtualMac(Optional.of(new VirtualMac("vip", 0x020000000033L, VirtualMac.Transmit.BASE)))
                 .build();
         InstanceSpec ipv6Instance = InstanceSpec.builder("six", "eth0", 51)
                 .version(VrrpVersion.V3)
