@@ -7,12 +7,16 @@ import dev.holdfast.agent.failover.track.LatestSwarmSnapshot;
 import dev.holdfast.agent.monitoring.metrics.AgentTimers;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.gate.Round;
+import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.recovery.Recovery;
+import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.world.actions.ActionHistory;
 import dev.holdfast.swarm.core.world.nodes.DifferentSwarm;
 import dev.holdfast.swarm.core.world.traffic.AddressTracking;
 import dev.holdfast.swarm.loop.HealListener;
+import dev.holdfast.swarm.loop.Reconciler;
 import java.util.Optional;
+import org.slf4j.LoggerFactory;
 
 /**
  * Forwards the events of the reconciler, the control loop of self-healing, to the rest of the agent: Swarm snapshots to
@@ -56,5 +60,14 @@ record HealEventDispatcher(
                     round.world().persistentState().everInSwarm(),
                     DifferentSwarm.shouldYieldVips(round.world()));
         }
+    }
+
+    /** The reconciler logs its own plans, and the status reads them from the latest round. */
+    @Override
+    public void onPlanChanged(Rules rule, Plan plan) {}
+
+    @Override
+    public void onInternalError(RuntimeException error) {
+        LoggerFactory.getLogger(Reconciler.class).error("Swarm: a reconciliation step failed", error);
     }
 }

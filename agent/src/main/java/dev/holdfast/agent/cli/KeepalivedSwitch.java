@@ -1,11 +1,12 @@
 package dev.holdfast.agent.cli;
 
+import dev.holdfast.swarm.host.Tool;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.stream.Stream;
+import java.util.concurrent.TimeoutException;
 
 /**
  * Stops and disables keepalived's systemd service, and enables and starts Holdfast's. {@link InitCommand} offers
@@ -72,18 +73,10 @@ record KeepalivedSwitch(Output output, Systemctl systemctl) {
         if (!Files.isDirectory(Path.of("/run/systemd/system"))) {
             return false;
         }
+        List<String> command = List.of(("systemctl --no-ask-password " + arguments).split(" "));
         try {
-            Process process = new ProcessBuilder(Stream.of(("systemctl --no-ask-password " + arguments).split(" "))
-                            .toList())
-                    .redirectErrorStream(true)
-                    .redirectOutput(ProcessBuilder.Redirect.DISCARD)
-                    .start();
-            try {
-                return process.waitFor(SYSTEMCTL_TIMEOUT) && process.exitValue() == 0;
-            } finally {
-                process.destroy();
-            }
-        } catch (IOException e) {
+            return Tool.run(command, Tool.Capture.NOTHING, SYSTEMCTL_TIMEOUT).status() == 0;
+        } catch (IOException | TimeoutException e) {
             return false;
         }
     }

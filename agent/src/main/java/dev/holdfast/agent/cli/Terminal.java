@@ -28,6 +28,11 @@ interface Terminal {
         }
 
         @Override
+        public Optional<String> askSecret(String question) {
+            return Optional.empty();
+        }
+
+        @Override
         public boolean sleep(Duration duration) {
             return false;
         }
@@ -43,9 +48,7 @@ interface Terminal {
     Optional<String> ask(String question);
 
     /** Like {@link #ask}, but does not show what is typed. */
-    default Optional<String> askSecret(String question) {
-        return ask(question);
-    }
+    Optional<String> askSecret(String question);
 
     /** Asks a yes/no question. Without a terminal, or at the end of input, the answer is no. */
     default boolean confirm(String question, boolean defaultAnswer) {

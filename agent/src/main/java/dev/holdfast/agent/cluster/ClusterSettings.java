@@ -8,6 +8,7 @@ import dev.holdfast.agent.runtime.text.HostCommands;
 import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.config.loader.EffectiveSettings;
 import dev.holdfast.peer.ClusterSecret;
+import dev.holdfast.swarm.core.peer.ClusterSetting;
 import dev.holdfast.swarm.core.peer.MemberList;
 import dev.holdfast.swarm.core.peer.SettingKey;
 import dev.holdfast.swarm.host.StateDirectory;
@@ -51,21 +52,31 @@ public final class ClusterSettings {
 
     /** Applies a new configuration file, at startup and at each reload. */
     public synchronized void apply(HoldfastConfig next) {
+        boolean initialPolicyEdited =
+                !next.local().initialPolicy().equals(config.local().initialPolicy());
         config = next;
         Optional<String> earlierWarning = Optional.ofNullable(applied).flatMap(ClusterSettings::findPolicyWarning);
         applied = current();
         Optional<String> warning = findPolicyWarning(applied);
-        if (!warning.equals(earlierWarning)) {
+        // An operator who has replaced the initial policy with "holdfast set" expects it to be out of effect.
+        if (!warning.equals(earlierWarning) && (initialPolicyEdited || !wasPolicySetByOperator())) {
             warning.ifPresent(LOG::warn);
         }
         listener.accept(applied);
+    }
+
+    private boolean wasPolicySetByOperator() {
+        return memberList()
+                .setting(SettingKey.POLICY)
+                .filter(ClusterSetting::wasSetByOperator)
+                .isPresent();
     }
 
     /**
      * Returns a warning if the initial policy in this host's configuration is not the policy in effect. The initial
      * policy only applies while the cluster has none, so an operator who edits it later might wrongly expect a change.
      */
-    static Optional<String> findPolicyWarning(EffectiveSettings settings) {
+    private static Optional<String> findPolicyWarning(EffectiveSettings settings) {
         String effective = settings.value(SettingKey.POLICY);
         return settings.local()
                 .initialPolicy()
@@ -108,7 +119,7 @@ public final class ClusterSettings {
     public Optional<Finding> findProblem() {
         boolean usesSharedSettings = config.peers().isEnabled()
                 && !config.local().overridden().containsAll(List.of(SettingKey.POLICY, SettingKey.WITNESSES));
-        return membership.findSettingsProblem().filter(_ -> usesSharedSettings);
+        return usesSharedSettings ? membership.findSettingsProblem() : Optional.empty();
     }
 
     private MemberList memberList() {

@@ -62,6 +62,11 @@ class InitCommandTest {
         }
 
         @Override
+        public Optional<String> askSecret(String question) {
+            return ask(question);
+        }
+
+        @Override
         public Optional<String> ask(String question) {
             questions.add(question);
             return Optional.ofNullable(answers.poll());

@@ -156,6 +156,11 @@ class StatusAndHealCommandsTest {
         }
 
         @Override
+        public Optional<String> askSecret(String question) {
+            return ask(question);
+        }
+
+        @Override
         public Optional<String> ask(String question) {
             return input;
         }

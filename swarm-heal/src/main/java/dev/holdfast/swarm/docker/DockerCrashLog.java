@@ -4,6 +4,7 @@ import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import dev.holdfast.swarm.core.cluster.DockerFault;
 import dev.holdfast.swarm.core.cluster.DockerReplies;
+import dev.holdfast.swarm.host.Tool;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -80,7 +81,7 @@ final class DockerCrashLog {
             Thread.ofVirtual().name("docker-log").start(() -> {
                 try {
                     Optional<String> found =
-                            HostCommand.run(command, TIMEOUT) instanceof ApiReply.Ok<HostCommand.Exit>(var exit)
+                            HostCommand.run(command, TIMEOUT) instanceof ApiReply.Ok<Tool.Exit>(var exit)
                                     ? findCrashLine(exit.output())
                                     : Optional.empty();
                     if (cause.isEmpty()) {

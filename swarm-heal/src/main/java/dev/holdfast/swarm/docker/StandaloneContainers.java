@@ -11,6 +11,7 @@ import com.github.dockerjava.api.model.ContainerNetworkSettings;
 import com.github.dockerjava.api.model.HostConfig;
 import com.github.dockerjava.api.model.NetworkSettings;
 import com.github.dockerjava.api.model.RestartPolicy;
+import dev.holdfast.swarm.core.cluster.AddressText;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.CheckResult;
 import dev.holdfast.swarm.core.cluster.SwarmService;
@@ -365,7 +366,7 @@ final class StandaloneContainers {
     private static String addressOf(JsonNode endpoint) {
         return endpoint.has("EndpointIP")
                 ? text(endpoint, "EndpointIP")
-                : text(endpoint, "IPv4Address").replaceFirst("/.*", "");
+                : AddressText.withoutPrefix(text(endpoint, "IPv4Address"));
     }
 
     /**
@@ -377,6 +378,9 @@ final class StandaloneContainers {
      *     has no network endpoint
      */
     static Stream<CheckResult> findUnboundServices(JsonNode network, Set<String> detachedServices) {
+        if (!text(network, "Driver").equals("overlay")) {
+            return Stream.empty();
+        }
         JsonNode services = network.path("Services");
         // Docker lists standalone containers under the service with an empty name. One that is named like a task has
         // lost its service.
@@ -385,7 +389,6 @@ final class StandaloneContainers {
                 .filter(Matcher::matches)
                 .map(task -> task.group(1));
         return Stream.concat(standalone, detachedServices.stream())
-                .filter(_ -> text(network, "Driver").equals("overlay"))
                 .filter(service -> !services.has(service))
                 .map(service -> CheckResult.ofService(
                         CheckResult.Kind.SERVICE_NAME,

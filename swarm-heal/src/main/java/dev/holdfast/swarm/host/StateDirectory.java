@@ -55,6 +55,9 @@ public interface StateDirectory {
     /** The paths whose last {@link #trySave} failed, so that a repeated failure is logged only once. */
     Set<String> FAILING_FILES = ConcurrentHashMap.newKeySet();
 
+    /** The paths whose last {@link #tryLoad} failed, for the same purpose. */
+    Set<String> UNREADABLE_FILES = ConcurrentHashMap.newKeySet();
+
     /**
      * The mapper for state files. It ignores unknown fields, but rejects a file that lacks a field which is not
      * {@link Optional}.
@@ -94,9 +97,7 @@ public interface StateDirectory {
     Optional<byte[]> read(String name) throws IOException;
 
     /** Returns the last lines of a log, or all of them if it has an ordinary size. The first one may be incomplete. */
-    default byte[] readTail(String name) throws IOException {
-        return read(name).orElse(new byte[0]);
-    }
+    byte[] readTail(String name) throws IOException;
 
     default boolean exists(String name) {
         try {
@@ -132,14 +133,10 @@ public interface StateDirectory {
      * @return false if the disk is full apart from the reserve
      * @throws IOException if the file could not be written even with the reserve
      */
-    default boolean reserveSpace(String name) throws IOException {
-        return true;
-    }
+    boolean reserveSpace(String name) throws IOException;
 
     /** Runs a write. If it fails, releases about {@code bytes} of the reserve and retries once. */
-    default void writeUsingReserve(int bytes, Write write) throws IOException {
-        write.run();
-    }
+    void writeUsingReserve(int bytes, Write write) throws IOException;
 
     /** Describes an I/O error for operators. */
     static String describeError(IOException e) {
@@ -149,9 +146,7 @@ public interface StateDirectory {
     }
 
     /** Returns the file's location, for messages. */
-    default String pathOf(String name) {
-        return name;
-    }
+    String pathOf(String name);
 
     /**
      * Reads a record that {@link #save} wrote. The result is empty if the file does not exist.
@@ -178,12 +173,19 @@ public interface StateDirectory {
         replace(name, withChecksum(JSON.writeValueAsString(content)));
     }
 
-    /** Like {@link #load}, but logs a failure and returns empty. Use this for state that can be rebuilt. */
+    /**
+     * Like {@link #load}, but returns empty on failure. Use this for state that can be rebuilt. Only the first of
+     * consecutive failures is logged.
+     */
     default <T> Optional<T> tryLoad(String name, Class<T> type) {
         try {
-            return load(name, type);
+            Optional<T> content = load(name, type);
+            UNREADABLE_FILES.remove(pathOf(name));
+            return content;
         } catch (IOException e) {
-            LOG.warn("Swarm: cannot read saved state: {}", e.toString());
+            if (UNREADABLE_FILES.add(pathOf(name))) {
+                LOG.warn("Swarm: cannot read saved state: {}", e.toString());
+            }
             return Optional.empty();
         }
     }

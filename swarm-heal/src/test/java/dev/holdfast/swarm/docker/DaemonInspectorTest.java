@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.core.JacksonException;
+import dev.holdfast.swarm.host.Tool;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -111,7 +112,7 @@ class DaemonInspectorTest {
             """)
     void reportsOnlyDockersOwnRejectionsAndOmitsSecrets(int status, String output, @Nullable String error) {
         String prefix = "unable to configure the Docker daemon with file /etc/docker/daemon.json:";
-        assertThat(DaemonValidator.parseError(new HostCommand.Exit(status, output.replace("PREFIX", prefix) + "\r\n")))
+        assertThat(DaemonValidator.parseError(new Tool.Exit(status, output.replace("PREFIX", prefix) + "\r\n")))
                 .isEqualTo(Optional.ofNullable(error));
     }
 

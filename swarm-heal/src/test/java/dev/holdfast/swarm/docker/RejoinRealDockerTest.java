@@ -29,14 +29,16 @@ import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.core.world.actions.ActionHistory;
 import dev.holdfast.swarm.core.world.nodes.KnownPeers;
+import dev.holdfast.swarm.host.FakeAddresses;
 import dev.holdfast.swarm.host.HealClock;
 import dev.holdfast.swarm.host.StateDirectory;
 import dev.holdfast.swarm.host.Threads;
 import dev.holdfast.swarm.journal.Journal;
-import dev.holdfast.swarm.loop.HealListener;
+import dev.holdfast.swarm.loop.IgnoringHealListener;
 import dev.holdfast.swarm.loop.Reconciler;
 import dev.holdfast.swarm.loop.ReconcilerFixture;
 import dev.holdfast.swarm.peer.NoPeers;
+import dev.holdfast.swarm.probe.FakeManagerProbe;
 import dev.holdfast.swarm.sense.HealEnvironment;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -127,6 +129,11 @@ class RejoinRealDockerTest {
         }
 
         @Override
+        public Optional<String> bootId() {
+            return REAL.bootId();
+        }
+
+        @Override
         public void sleep(long nanos) throws InterruptedException {
             REAL.sleep(nanos / SPEEDUP);
         }
@@ -161,16 +168,16 @@ class RejoinRealDockerTest {
                 new DockerServiceGateway(client),
                 new DockerSwarmAdministration(client, gateway),
                 new ReconcilerFixture(new InMemoryStateDirectory()).fake(HostGateway.class),
-                _ -> true,
+                (FakeManagerProbe) _ -> true,
                 (witness, _) -> new Witness.ProbeResult(witness, Witness.Outcome.SILENT, "not asked"),
-                () -> Set.of(InetAddress.ofLiteral(DockerCluster.address(number))),
+                FakeAddresses.withoutRoutes(Set.of(InetAddress.ofLiteral(DockerCluster.address(number)))),
                 () -> Duration.ofDays(1000),
                 peers,
                 StateDirectory.in(directory.resolve("state" + number)),
                 clock,
                 new Random(),
                 Threads.of(threads));
-        Reconciler loop = new Reconciler(CONFIG, environment, Gate.ALL, new HealListener() {}, () -> {});
+        Reconciler loop = new Reconciler(CONFIG, environment, Gate.ALL, new IgnoringHealListener() {}, () -> {});
         loop.submit(new Observation.MastershipChanged(true));
         AtomicReference<World> latest = new AtomicReference<>();
         threads.execute(() -> {

@@ -14,6 +14,7 @@ import dev.holdfast.swarm.core.cluster.DockerReplies;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.ForceRequest;
 import dev.holdfast.swarm.core.cluster.NodeSetup;
+import dev.holdfast.swarm.core.cluster.OverlayOutcome;
 import dev.holdfast.swarm.core.cluster.PortOutcome;
 import dev.holdfast.swarm.core.config.HealConfig;
 import dev.holdfast.swarm.core.config.RecoveryPolicy;
@@ -29,14 +30,15 @@ import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.actions.ActionHistory;
+import dev.holdfast.swarm.host.FakeAddresses;
 import dev.holdfast.swarm.host.HealClock;
 import dev.holdfast.swarm.host.LocalAddresses;
 import dev.holdfast.swarm.host.StateDirectory;
 import dev.holdfast.swarm.host.Threads;
 import dev.holdfast.swarm.peer.NoPeers;
+import dev.holdfast.swarm.probe.FakeManagerProbe;
 import dev.holdfast.swarm.probe.ManagerProbe;
 import dev.holdfast.swarm.sense.HealEnvironment;
-import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -65,7 +67,7 @@ import java.util.stream.Stream;
  * this host is connected). So after {@link #loseLeader}, the agent waits for the default recovery delay of 30 s and
  * then forces.
  */
-public final class ReconcilerFixture implements HealListener, Threads {
+public final class ReconcilerFixture implements IgnoringHealListener, Threads {
 
     private static final Set<String> STUBBABLE_METHODS = Stream.of(
                     SwarmGateway.class, ServiceGateway.class, SwarmAdministration.class, HostGateway.class, Peers.class)
@@ -101,7 +103,7 @@ public final class ReconcilerFixture implements HealListener, Threads {
     /** How the other managers' Swarm ports respond to the probes of a quarantine. */
     public PortOutcome swarmPorts = PortOutcome.REFUSED;
 
-    public LocalAddresses addresses = () -> Set.of(SwarmFixtures.ip("10.0.0.1"));
+    public LocalAddresses addresses = FakeAddresses.withoutRoutes(Set.of(SwarmFixtures.ip("10.0.0.1")));
     /** Receives the exceptions that the loop catches. By default, they fail the test. */
     public Consumer<String> onError = error -> {
         throw new AssertionError(error);
@@ -123,12 +125,20 @@ public final class ReconcilerFixture implements HealListener, Threads {
             return onForce.apply(forceRequests.getLast());
         });
         for (String listMethod : List.of(
-                "listServices", "listTasks", "listTaskContainers", "listLoadBalancers", "listStandaloneContainers")) {
+                "listServices",
+                "listTasks",
+                "listTaskContainers",
+                "listLoadBalancers",
+                "listStandaloneContainers",
+                "listClaimants",
+                "listOverlayNetworks")) {
             stubs.put(listMethod, _ -> new ApiReply.Ok<>(List.of()));
         }
+        stubs.put("listsEndedTasks", _ -> true);
+        stubs.put("probeOverlay", _ -> OverlayOutcome.UNTESTED);
         stubs.put("listGossipPeers", _ -> new ApiReply.Ok<>(Set.of()));
         stubs.put("readNodeSetup", _ -> new ApiReply.Ok<>(NodeSetup.DEFAULTS));
-        stubs.put("startDataWatchdog", _ -> (HostGateway.Watchdog) watchdogPins::addAll);
+        stubs.put("startDataWatchdog", _ -> new FakeWatchdog(watchdogPins::addAll));
         for (String method : List.of("readLogEnd", "block", "unblock", "findBlockingObstacle")) {
             stubs.put(method, _ -> Optional.empty());
         }
@@ -153,12 +163,12 @@ public final class ReconcilerFixture implements HealListener, Threads {
         return environment(clock, this);
     }
 
-    public HealEnvironment environment(ManagerProbe managerProbe, Peers peers) {
+    public HealEnvironment environment(FakeManagerProbe managerProbe, Peers peers) {
         return environment(clock, this, managerProbe, peers);
     }
 
     HealEnvironment environment(HealClock clock, Threads threads) {
-        ManagerProbe probe = new ManagerProbe() {
+        ManagerProbe probe = new FakeManagerProbe() {
             @Override
             public boolean isPortOpen(Endpoint endpoint) {
                 return endpoint.host().equals("10.0.0.1") || reachableEndpoints.contains(endpoint);
@@ -192,7 +202,7 @@ public final class ReconcilerFixture implements HealListener, Threads {
                 threads);
     }
 
-    /** Returns a proxy that uses the {@link #stubs}. Other methods use their default or return an empty value. */
+    /** Returns a proxy that uses the {@link #stubs}. Other methods return an empty value. */
     public <T> T fake(Class<T> type) {
         Map<Class<?>, Object> emptyValues = Map.ofEntries(
                 Map.entry(ApiReply.class, new ApiReply.NotSent<>()),
@@ -201,13 +211,11 @@ public final class ReconcilerFixture implements HealListener, Threads {
                 Map.entry(Optional.class, Optional.empty()),
                 Map.entry(boolean.class, false));
         return type.cast(Proxy.newProxyInstance(
-                type.getClassLoader(), new Class<?>[] {type}, (proxy, method, arguments) -> {
+                type.getClassLoader(), new Class<?>[] {type}, (_, method, arguments) -> {
                     if (stubs.containsKey(method.getName())) {
                         return stubs.get(method.getName()).apply(arguments);
                     }
-                    return method.isDefault()
-                            ? InvocationHandler.invokeDefault(proxy, method, arguments)
-                            : emptyValues.get(method.getReturnType());
+                    return emptyValues.get(method.getReturnType());
                 }));
     }
 

@@ -9,6 +9,7 @@ import dev.holdfast.swarm.core.peer.AddressReport.PortProbeResult;
 import dev.holdfast.swarm.core.world.queries.Query;
 import dev.holdfast.swarm.core.world.queries.Query.ProbePublishedPorts.Target;
 import dev.holdfast.swarm.loop.ReconcilerFixture;
+import dev.holdfast.swarm.probe.FakeManagerProbe;
 import dev.holdfast.swarm.probe.ManagerProbe;
 import java.util.List;
 import java.util.Map;
@@ -28,7 +29,7 @@ class PublishedPortSensorTest {
 
     private final ReconcilerFixture fixture = new ReconcilerFixture(new InMemoryStateDirectory());
 
-    private PublishedPortSensor sensor(ManagerProbe network) {
+    private PublishedPortSensor sensor(FakeManagerProbe network) {
         return new PublishedPortSensor(network, fixture.fake(HostGateway.class), fixture, new Random(1));
     }
 

@@ -6,6 +6,7 @@ import dev.holdfast.swarm.InMemoryStateDirectory;
 import dev.holdfast.swarm.api.JoinTokens;
 import dev.holdfast.swarm.api.Peers;
 import dev.holdfast.swarm.core.cluster.Secret;
+import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.quarantine.ManagerReport;
@@ -43,6 +44,11 @@ class SignedReportsTest {
             @Override
             public KnownPeers hosts() {
                 return KnownPeers.DISABLED;
+            }
+
+            @Override
+            public Optional<Heartbeat> report(String agent, Duration timeout) {
+                return Optional.empty();
             }
 
             @Override

@@ -33,11 +33,14 @@ import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.core.world.actions.ActionHistory;
 import dev.holdfast.swarm.core.world.nodes.KnownPeers;
 import dev.holdfast.swarm.core.world.queries.Query;
+import dev.holdfast.swarm.core.world.traffic.AddressTracking;
+import dev.holdfast.swarm.host.FakeAddresses;
 import dev.holdfast.swarm.host.HealClock;
 import dev.holdfast.swarm.host.Threads;
 import dev.holdfast.swarm.loop.HealListener;
 import dev.holdfast.swarm.loop.KeepRequests;
 import dev.holdfast.swarm.loop.Reconciler;
+import dev.holdfast.swarm.probe.FakeManagerProbe;
 import dev.holdfast.swarm.probe.ManagerProbe;
 import dev.holdfast.swarm.sense.HealEnvironment;
 import java.net.InetAddress;
@@ -61,7 +64,7 @@ import org.jspecify.annotations.Nullable;
  * <p>An instance lives as long as its {@link AgentProcess}. Agents exchange messages by calling each other's methods,
  * which needs no locks because the simulation runs one thread at a time.
  */
-final class SimulatedAgent implements AgentUnderTest, Peers, ManagerProbe, HealListener {
+final class SimulatedAgent implements AgentUnderTest, Peers, FakeManagerProbe, HealListener {
 
     /**
      * Creates agents, optionally without one safeguard so that a test can show that the safeguard is needed. A
@@ -186,7 +189,7 @@ final class SimulatedAgent implements AgentUnderTest, Peers, ManagerProbe, HealL
                 api,
                 managerProbe,
                 (witness, _) -> new Witness.ProbeResult(witness, probeWitness(), "asked"),
-                () -> localAddresses,
+                FakeAddresses.withoutRoutes(localAddresses),
                 host::uptime,
                 peers,
                 new SimulatedDisk(process),
@@ -506,4 +509,7 @@ final class SimulatedAgent implements AgentUnderTest, Peers, ManagerProbe, HealL
         }
         return process.callRemote(peer.get().process, timeout, () -> handler.apply(peer.get()));
     }
+
+    @Override
+    public void onAddressesAssessed(AddressTracking tracking) {}
 }

@@ -10,6 +10,7 @@ import dev.holdfast.swarm.api.SwarmGateway;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.Availability;
 import dev.holdfast.swarm.core.cluster.CheckResult;
+import dev.holdfast.swarm.core.cluster.Claimant;
 import dev.holdfast.swarm.core.cluster.ClusterFacts;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import dev.holdfast.swarm.core.cluster.DaemonInfo;
@@ -25,6 +26,7 @@ import dev.holdfast.swarm.core.cluster.NodeAddresses;
 import dev.holdfast.swarm.core.cluster.NodeRole;
 import dev.holdfast.swarm.core.cluster.NodeSetup;
 import dev.holdfast.swarm.core.cluster.OverlayNetwork;
+import dev.holdfast.swarm.core.cluster.OverlayOutcome;
 import dev.holdfast.swarm.core.cluster.Placements;
 import dev.holdfast.swarm.core.cluster.Reachability;
 import dev.holdfast.swarm.core.cluster.Secret;
@@ -42,6 +44,7 @@ import dev.holdfast.swarm.docker.TaskTimestamps;
 import dev.holdfast.swarm.host.StateDirectory;
 import dev.holdfast.swarm.loop.DataWatchdog;
 import dev.holdfast.swarm.simulation.OperationChecker.Change;
+import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -321,6 +324,9 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
                     host.watchdogs.remove(watchdogProcess);
                 });
             }
+
+            @Override
+            public void close() {}
         };
     }
 
@@ -865,5 +871,57 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
     @Override
     public Optional<String> findBlockingObstacle() {
         return Optional.of("Operation not supported").filter(_ -> host.has(Fault.Kind.NO_ROUTING_RULES));
+    }
+
+    // The simulation does not model the following operations.
+
+    @Override
+    public boolean endsAtPlaceholder(Endpoint local, boolean inMesh) {
+        return false;
+    }
+
+    @Override
+    public OverlayOutcome probeOverlay(String agent, String address) {
+        return OverlayOutcome.UNTESTED;
+    }
+
+    @Override
+    public ApiReply<List<Claimant>> listClaimants(List<String> proxies) {
+        return new ApiReply.Ok<>(List.of());
+    }
+
+    @Override
+    public ApiReply<Optional<String>> keepVolumes(String containerId, String owner) {
+        return new ApiReply.NotSent<>();
+    }
+
+    @Override
+    public boolean listsEndedTasks() {
+        return true;
+    }
+
+    @Override
+    public ApiReply<Set<String>> listStandaloneData() {
+        return new ApiReply.NotSent<>();
+    }
+
+    @Override
+    public Optional<String> findSwarmWriteRejection() {
+        return Optional.empty();
+    }
+
+    @Override
+    public Optional<String> dataRoot() {
+        return Optional.empty();
+    }
+
+    @Override
+    public Optional<Path> swarmDirectory() {
+        return Optional.empty();
+    }
+
+    @Override
+    public Optional<Boolean> isKeyEncrypted() {
+        return Optional.empty();
     }
 }

@@ -6,9 +6,12 @@ import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.status.EngineListener;
 import dev.holdfast.vrrp.engine.status.LinkState;
 import dev.holdfast.vrrp.engine.status.VipConflict;
+import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.wire.RejectReason;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 
@@ -74,4 +77,12 @@ public final class RecordingListener implements EngineListener {
     public void error(String instance, String message) {
         errors.add(message);
     }
+
+    @Override
+    public void moved(
+            InstanceSpec instance,
+            boolean taken,
+            TransitionReason reason,
+            Optional<IpAddress> other,
+            Duration silence) {}
 }

@@ -5,8 +5,8 @@ import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
-import dev.holdfast.swarm.probe.ManagerProbe;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
@@ -16,13 +16,13 @@ import java.util.function.Supplier;
  * @param localReport supplies this agent's current report
  * @param managers supplies the known managers; only these are probed, so that nobody can scan ports through this
  *     agent
- * @param probe checks whether a manager is reachable
+ * @param isReachable checks whether a manager is reachable
  * @param delegate handles all other requests
  */
 public record PeerRequestRouter(
         Supplier<Heartbeat> localReport,
         Supplier<Set<Endpoint>> managers,
-        ManagerProbe probe,
+        Predicate<Endpoint> isReachable,
         PeerRequestHandler delegate)
         implements PeerRequestHandler {
     /** The refusal reason for an address that is not a known manager. */
@@ -34,7 +34,7 @@ public record PeerRequestRouter(
             case PeerRequest.Report _ -> new PeerReply.Report(localReport.get());
             case PeerRequest.Reach(Endpoint manager) ->
                 managers.get().contains(manager)
-                        ? new PeerReply.Reached(probe.isPortOpen(manager))
+                        ? new PeerReply.Reached(isReachable.test(manager))
                         : new PeerReply.Refused(NOT_A_MANAGER, manager + " is not a known manager");
             default -> delegate.handle(from, request);
         };

@@ -15,6 +15,7 @@ import dev.holdfast.config.AlertsConfig.Webhook;
 import dev.holdfast.config.script.Command;
 import dev.holdfast.config.script.UnsafeScriptPath.ScriptWritePolicy;
 import dev.holdfast.swarm.api.Peers;
+import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.world.nodes.KnownPeers;
@@ -237,6 +238,11 @@ class AlertsTest {
             @Override
             public KnownPeers hosts() {
                 return KnownPeers.DISABLED;
+            }
+
+            @Override
+            public Optional<Heartbeat> report(String agent, Duration timeout) {
+                return Optional.empty();
             }
 
             @Override

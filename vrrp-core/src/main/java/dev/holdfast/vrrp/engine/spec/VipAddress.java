@@ -3,6 +3,7 @@ package dev.holdfast.vrrp.engine.spec;
 import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.net.IpFamily;
 import dev.holdfast.vrrp.net.IpPrefix;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -12,7 +13,9 @@ import java.util.stream.Stream;
  *
  * @param prefixLength 0..32, or 0..128 for IPv6
  */
-public record VipAddress(IpAddress address, int prefixLength, AddressOptions options) {
+@RecordBuilder
+public record VipAddress(IpAddress address, int prefixLength, AddressOptions options)
+        implements VipAddressBuilder.With {
     private static final int IPV6_HOST = 128;
 
     public VipAddress {
@@ -43,11 +46,6 @@ public record VipAddress(IpAddress address, int prefixLength, AddressOptions opt
     /** Creates a VIP with the default options. */
     public VipAddress(IpAddress address, int prefixLength) {
         this(address, prefixLength, AddressOptions.none());
-    }
-
-    /** Returns a copy with other options. */
-    public VipAddress with(AddressOptions other) {
-        return new VipAddress(address, prefixLength, other);
     }
 
     /** Returns whether the host should avoid this VIP as a source address. */

@@ -9,6 +9,7 @@ import dev.holdfast.swarm.core.world.DockerState;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.core.world.queries.Query;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -36,13 +37,15 @@ import java.util.Optional;
  * @param newerState evidence that another node has newer Raft state. It is kept until there is a leader again, because
  *     the agent that supplied it may become unreachable
  */
+@RecordBuilder
 public record LeaderWait(
         Timestamp since,
         boolean hadLeader,
         boolean leaderLost,
         DockerStartup startup,
         Optional<Timestamp> cutOffSince,
-        Optional<NewerStateEvidence> newerState) {
+        Optional<NewerStateEvidence> newerState)
+        implements LeaderWaitBuilder.With {
     /** Two agents may notice the same loss of the leader this far apart. */
     public static final Duration MAX_DETECTION_SKEW = SwarmSnapshot.MAX_AGE.multipliedBy(2);
 
@@ -83,17 +86,14 @@ public record LeaderWait(
         }
         // While Docker is down, starting or electing, it is unknown whether there is a leader.
         if (snapshot.state() != SwarmState.NO_LEADER) {
-            return new LeaderWait(
-                    since, hadLeader, leaderLost, startup.update(snapshot, world), cutOffSince, newerState);
+            return withStartup(startup.update(snapshot, world));
         }
 
-        return new LeaderWait(
-                hasLeaderElsewhere(world) ? world.now() : since,
-                hadLeader,
-                /* leaderLost= */ true,
-                startup.update(snapshot, world),
-                cutOffSince,
-                NewerStateEvidence.find(world).or(() -> newerState));
+        return with().since(hasLeaderElsewhere(world) ? world.now() : since)
+                .leaderLost(true)
+                .startup(startup.update(snapshot, world))
+                .newerState(NewerStateEvidence.find(world).or(() -> newerState))
+                .build();
     }
 
     private static boolean hasLeaderElsewhere(World world) {
@@ -105,12 +105,12 @@ public record LeaderWait(
 
     private LeaderWait withWitnessResult(Timestamp probedAt, World world) {
         if (!reachesAllWitnesses(world)) {
-            return withTimers(since, Optional.of(cutOffSince.orElse(probedAt)));
+            return withCutOffSince(Optional.of(cutOffSince.orElse(probedAt)));
         }
         // An interruption shorter than MIN_OUTAGE is probably just a lost packet, and does not restart the timer.
         boolean regainedNetwork =
                 cutOffSince.isPresent() && cutOffSince.get().hasReachedAge(ProbeHistory.MIN_OUTAGE, probedAt);
-        return withTimers(regainedNetwork ? world.now() : since, /* newCutOffSince= */ Optional.empty());
+        return withSince(regainedNetwork ? world.now() : since).withCutOffSince(Optional.empty());
     }
 
     /** Returns whether all witnesses respond. A witness without a result yet does not change the previous answer. */
@@ -120,9 +120,5 @@ public record LeaderWait(
                 .allMatch(witness -> world.result(new Query.ProbeWitness(witness))
                         .map(result -> result.outcome() == Witness.Outcome.ANSWERED)
                         .orElse(reachedAllBefore));
-    }
-
-    private LeaderWait withTimers(Timestamp newSince, Optional<Timestamp> newCutOffSince) {
-        return new LeaderWait(newSince, hadLeader, leaderLost, startup, newCutOffSince, newerState);
     }
 }

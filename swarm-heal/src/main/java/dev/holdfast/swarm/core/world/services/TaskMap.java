@@ -15,9 +15,11 @@ import dev.holdfast.swarm.core.world.PersistentState;
 import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.core.world.nodes.KnownPeers;
 import dev.holdfast.swarm.core.world.queries.Query;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -86,6 +88,7 @@ public record TaskMap(
      * @param drainedSince when the node was drained; empty unless it is drained
      * @param downSince when the leader first listed the node as not ready; empty while it is ready
      */
+    @RecordBuilder
     public record Node(
             String id,
             String host,
@@ -94,7 +97,8 @@ public record TaskMap(
             boolean active,
             Instant firstListedAt,
             Optional<Instant> drainedSince,
-            Optional<Instant> downSince) {
+            Optional<Instant> downSince)
+            implements TaskMapNodeBuilder.With {
 
         /**
          * Returns whether two different hosts share a name. A host that rejoins at a new address also has two entries,
@@ -117,7 +121,7 @@ public record TaskMap(
         }
 
         private Node namedById() {
-            return new Node(id, id, address, version, active, firstListedAt, drainedSince, downSince);
+            return withHost(id);
         }
     }
 
@@ -209,20 +213,24 @@ public record TaskMap(
         return node != null && node.active() && service.isAllowedOn(id);
     }
 
+    public boolean isOwnNode(String id) {
+        return nodeId.equals(Optional.of(id));
+    }
+
     /** Returns whether the service runs, only on nodes that are ready, and has no task that is still starting. */
     public boolean isRunning(Service service) {
-        return !service.runningOn().isEmpty()
-                && service.startingOn().isEmpty()
-                && service.runningOn().stream()
-                        .map(nodes::get)
-                        .allMatch(node -> node != null && node.downSince().isEmpty());
+        return isSettledOn(service.runningOn(), service);
     }
 
     /** Like {@link #isRunning}, but also true for a periodic job whose next task waits on a node that is up. */
     public boolean isPlaced(Service service) {
-        return !service.placedOn().isEmpty()
+        return isSettledOn(service.placedOn(), service);
+    }
+
+    private boolean isSettledOn(Collection<String> nodeIds, Service service) {
+        return !nodeIds.isEmpty()
                 && service.startingOn().isEmpty()
-                && service.placedOn().stream()
+                && nodeIds.stream()
                         .map(nodes::get)
                         .allMatch(node -> node != null && node.downSince().isEmpty());
     }
