@@ -10,7 +10,6 @@ import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.core.world.nodes.KnownPeers;
 import dev.holdfast.swarm.core.world.queries.Query;
 import java.time.Duration;
-import java.util.Comparator;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -36,19 +35,12 @@ final class NodeLookup {
                 .filter(task -> task.isOn(node.id()) && task.isWanted() && task.mayRun() && !node.isDrained());
     }
 
-    /** Returns the agent of another node, if it has ever reported. */
     static Optional<KnownPeers.Peer> agent(SwarmNode node, World world) {
-        return world.peers().all().stream()
-                .filter(peer ->
-                        peer.report().isFromNode(node.id()) || world.peers().isAt(peer.name(), node.hostAddress()))
-                .max(Comparator.comparing(KnownPeers.Peer::reportedAt));
+        return world.agentOf(node);
     }
 
-    /** Returns the report of another node's agent, unless that agent is silent. */
     static Optional<Heartbeat> currentReport(SwarmNode node, World world) {
-        return world.peerReports(KnownPeers.PRESENCE_TIMEOUT).stream()
-                .filter(report -> report.isFromNode(node.id()))
-                .findFirst();
+        return world.currentReportOf(node);
     }
 
     /** Returns the query that probes the node's Docker, if the node has an address. */

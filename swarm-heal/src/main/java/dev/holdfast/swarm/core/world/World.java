@@ -26,6 +26,7 @@ import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.actions.ActionHistory;
 import dev.holdfast.swarm.core.world.actions.Outcomes;
 import dev.holdfast.swarm.core.world.actions.Responsibilities;
+import dev.holdfast.swarm.core.world.nodes.HostIdentity;
 import dev.holdfast.swarm.core.world.nodes.KnownManagers;
 import dev.holdfast.swarm.core.world.nodes.KnownPeers;
 import dev.holdfast.swarm.core.world.queries.PollRequest;
@@ -267,9 +268,7 @@ public record World(
         if (isOwnNode(node.id())) {
             return successfulResult(new Query.ListTaskContainers()).map(TaskContainer::serviceIds);
         }
-        return peerReports(KnownPeers.PRESENCE_TIMEOUT).stream()
-                .filter(report -> report.isFromNode(node.id()))
-                .findFirst()
+        return currentReportOf(node)
                 .map(Heartbeat::containers)
                 .flatMap(containers -> containers
                         .runningServices()
@@ -443,6 +442,19 @@ public record World(
     /** Returns the reports younger than {@code maxAge} from all peers, including peers outside this cluster. */
     public List<Heartbeat> peerReports(Duration maxAge) {
         return peers.reportsWithin(maxAge, now);
+    }
+
+    /** Returns the agent of another node, if it has ever reported. */
+    public Optional<KnownPeers.Peer> agentOf(SwarmNode node) {
+        return peers.findByNode(HostIdentity.of(node), nodes());
+    }
+
+    /** Returns the report of another node's agent, unless that agent is silent or now reports a different node. */
+    public Optional<Heartbeat> currentReportOf(SwarmNode node) {
+        return agentOf(node)
+                .filter(peer -> peer.reportedAt().isYoungerThan(KnownPeers.PRESENCE_TIMEOUT, now))
+                .map(KnownPeers.Peer::report)
+                .filter(report -> report.isFromNode(node.id()));
     }
 
     /** Returns the reports younger than {@code maxAge} from the peers in this node's cluster. */

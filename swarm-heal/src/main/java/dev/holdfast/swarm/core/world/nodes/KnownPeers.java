@@ -2,6 +2,7 @@ package dev.holdfast.swarm.core.world.nodes;
 
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.Manager;
+import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.peer.Heartbeat;
@@ -10,10 +11,12 @@ import dev.holdfast.swarm.core.world.World;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 
 /**
  * An immutable snapshot of the other Holdfast agents (the peers) and their latest reports. The peer channel
@@ -154,6 +157,26 @@ public record KnownPeers(
         return manager.endpoint().flatMap(this::agentAt).flatMap(this::findByName);
     }
 
+    /**
+     * Returns the peer on the node's host, however old its report is. A name alone never identifies it, because the
+     * result is used for decisions.
+     *
+     * @param nodes all nodes of the Swarm
+     */
+    public Optional<Peer> findByNode(HostIdentity node, List<SwarmNode> nodes) {
+        Optional<String> atAddress = agentAt(node.addresses().stream().findFirst());
+        Predicate<Peer> isAtAddress = peer -> atAddress.equals(Optional.of(peer.name()));
+        List<Peer> latestFirst = all.stream()
+                .filter(peer -> isAtAddress.test(peer) || peer.report().nodeId().equals(node.nodeId()))
+                .sorted(Comparator.comparing(Peer::reportedAt).reversed())
+                .toList();
+        return node.findAgent(
+                latestFirst,
+                peer -> HostIdentity.ofAgent(
+                        peer.name(), peer.report().nodeId(), isAtAddress.test(peer) ? node.addresses() : List.of()),
+                nodes.stream().map(HostIdentity::of).toList());
+    }
+
     /** Returns whether every other member has reported since this agent started. */
     public boolean hasHeardAll() {
         return channelDisabled || (memberCount > 0 && all.size() + 1 >= memberCount);
@@ -180,12 +203,15 @@ public record KnownPeers(
         return candidates.size() == 1 ? Optional.of(candidates.getFirst().name()) : Optional.empty();
     }
 
-    /** Returns whether the agent runs on the host that has the given address in the Swarm. */
-    public boolean isAt(String agent, Optional<String> nodeAddress) {
+    private Optional<String> agentAt(Optional<String> nodeAddress) {
         // The address may come from a peer, and Endpoint rejects a blank host.
         return nodeAddress
                 .filter(host -> !host.isBlank())
-                .flatMap(host -> agentAt(new Endpoint(host, Endpoint.SWARM_PORT)))
-                .equals(Optional.of(agent));
+                .flatMap(host -> agentAt(new Endpoint(host, Endpoint.SWARM_PORT)));
+    }
+
+    /** Returns whether the agent runs on the host that has the given address in the Swarm. */
+    public boolean isAt(String agent, Optional<String> nodeAddress) {
+        return agentAt(nodeAddress).equals(Optional.of(agent));
     }
 }

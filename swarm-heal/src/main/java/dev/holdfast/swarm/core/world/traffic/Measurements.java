@@ -61,19 +61,23 @@ public record Measurements(Map<Endpoint, PortOutcome> ports, Map<Endpoint, PortF
 
     private static Stream<Heartbeat> reachablePeers(World world) {
         return world.peers().all().stream()
-                .filter(peer -> peer.shutDownAt().isEmpty()
-                        && peer.reportedAt().isYoungerThan(KnownPeers.PRESENCE_TIMEOUT, world.now()))
+                .filter(peer -> isReachable(peer, world))
                 .map(KnownPeers.Peer::report);
     }
 
-    /** Returns the name of the agent on a Swarm node, if it is this one or a reachable peer. */
+    private static boolean isReachable(KnownPeers.Peer peer, World world) {
+        return peer.shutDownAt().isEmpty() && peer.reportedAt().isYoungerThan(KnownPeers.PRESENCE_TIMEOUT, world.now());
+    }
+
+    /** Returns the name of the agent on a listed node, if it is this one, or a reachable peer that reports that node. */
     public static Optional<String> agentOn(String nodeId, World world) {
-        return world.isOwnNode(nodeId)
-                ? world.addressTracking().agentName()
-                : reachablePeers(world)
-                        .filter(peer -> peer.isFromNode(nodeId))
-                        .map(Heartbeat::agent)
-                        .findFirst();
+        if (world.isOwnNode(nodeId)) {
+            return world.addressTracking().agentName();
+        }
+        return world.node(nodeId)
+                .flatMap(world::agentOf)
+                .filter(peer -> isReachable(peer, world) && peer.report().isFromNode(nodeId))
+                .map(KnownPeers.Peer::name);
     }
 
     /** Returns the peers to exchange overlay packets with: the address of each in the Swarm, by agent name. */

@@ -6,13 +6,18 @@ import dev.holdfast.swarm.core.WorldBuilder;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.time.Timestamp;
+import java.net.InetAddress;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests when the outage of another agent (a peer) counts as planned, so that self-healing waits for the peer to return.
+ * Tests when the outage of another agent (a peer) counts as planned, so that self-healing waits for the peer to return,
+ * and which peer belongs to a node.
  * Each {@code with...} call is an event that this agent receives from the peer at the given time.
  */
 class KnownPeersTest {
@@ -81,5 +86,25 @@ class KnownPeersTest {
         assertThat(plannedOutage(hanging, START).orElseThrow()).startsWith("is restarting Docker");
         assertThat(plannedOutage(restarted, START)).isEmpty();
         assertThat(plannedOutage(stillDown, restartOverdue)).isEmpty();
+    }
+
+    @Test
+    void doesNotLetALaterReportFromElsewhereStandInForASilentNode() {
+        Heartbeat real = HEALTHY_PEER.report();
+        Heartbeat posing =
+                new Heartbeat("worker", false, real.swarm(), real.containers(), real.healing(), real.serving());
+        KnownPeers peers = new KnownPeers(
+                /* channelDisabled= */ false,
+                /* memberCount= */ 3,
+                List.of(HEALTHY_PEER, KnownPeers.Peer.of(posing, START.plus(Duration.ofMinutes(1)))),
+                Set.of(real.agent(), "worker"),
+                Map.of(InetAddress.ofLiteral("192.0.2.2"), real.agent()));
+
+        HostIdentity node =
+                HostIdentity.ofNode(real.nodeId().orElseThrow(), Optional.empty(), Optional.of("192.0.2.2"));
+        HostIdentity namesake = HostIdentity.ofNode("other", Optional.of(real.agent()), Optional.of("192.0.2.9"));
+
+        assertThat(peers.findByNode(node, List.of())).contains(HEALTHY_PEER);
+        assertThat(peers.findByNode(namesake, List.of())).isEmpty();
     }
 }
