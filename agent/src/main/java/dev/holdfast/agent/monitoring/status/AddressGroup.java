@@ -135,11 +135,7 @@ public record AddressGroup(List<String> addresses, List<Member> members) {
 
     /** Returns a short description of the addresses, for example "10.0.0.70 and 2 more". */
     public String describe() {
-        return summarize(addresses);
-    }
-
-    static String summarize(List<String> addresses) {
-        return addresses.getFirst() + (addresses.size() == 1 ? "" : " and " + (addresses.size() - 1) + " more");
+        return VrrpReport.summarize(addresses);
     }
 
     /**

@@ -2,6 +2,8 @@ package dev.holdfast.agent.monitoring.status;
 
 import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_ABSENT;
 
+import com.fasterxml.jackson.annotation.JsonCreator;
+import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import dev.holdfast.agent.findings.Finding;
@@ -10,14 +12,18 @@ import dev.holdfast.agent.runtime.text.Printable;
 import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import dev.holdfast.swarm.core.cluster.Excerpt;
-import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.reason.LabeledEnum;
+import dev.holdfast.swarm.core.world.nodes.HostIdentity;
 import dev.holdfast.vrrp.election.VrrpState;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -30,18 +36,31 @@ import java.util.stream.Stream;
  * @param serviceList the Swarm's services, from the host that has the most current list; empty if no manager has
  *     reported them
  * @param at when the report was created
+ * @param presence the hosts, which are derived from {@code agents} and therefore not serialized
  */
 public record ClusterReport(
         List<Agent> agents,
         List<Finding> problems,
         List<AddressHolder> addresses,
         Optional<ServiceList> serviceList,
-        Instant at) {
+        Instant at,
+        @JsonIgnore Presence presence) {
     /** The summary can be short, because the full list of problems follows it. */
     private static final int MAX_HEADLINES = 3;
 
+    @JsonCreator
+    public ClusterReport(
+            @JsonProperty("agents") List<Agent> agents,
+            @JsonProperty("problems") List<Finding> problems,
+            @JsonProperty("addresses") List<AddressHolder> addresses,
+            @JsonProperty("serviceList") Optional<ServiceList> serviceList,
+            @JsonProperty("at") Instant at) {
+        this(agents, problems, addresses, serviceList, at, HostJoin.of(agents, at));
+    }
+
     /**
-     * The result of polling one agent: either a {@code status} or an {@code error}.
+     * The result of polling one agent: either a {@code status} or an {@code error}. The {@link Host} adds what follows
+     * from the other agents' reports.
      *
      * @param address the agent's address, if known; "this host" for the local agent
      * @param node the name of a remote agent, if known
@@ -143,7 +162,21 @@ public record ClusterReport(
 
         /** Returns the agent's view of the cluster's Swarm. A host in a different Swarm has none. */
         public Optional<SwarmReport> swarm() {
-            return status.flatMap(HostReport::swarm).filter(_ -> !reportsDifferentSwarm());
+            return reportsDifferentSwarm() ? Optional.empty() : status.flatMap(HostReport::swarm);
+        }
+
+        /** Returns the ID that the agent reports for its node in the cluster's Swarm. */
+        public Optional<String> nodeId() {
+            return swarm().flatMap(swarm -> swarm.membership().nodeId());
+        }
+
+        /** Returns whether a VRRP instance of this agent currently receives advertisements from the other one. */
+        boolean receivesAdvertisementsFrom(Agent other) {
+            return instances().stream()
+                    // An instance in FAULT still remembers the last MASTER, which may be gone.
+                    .filter(instance -> instance.state() != VrrpState.FAULT)
+                    .flatMap(instance -> instance.master().stream())
+                    .anyMatch(master -> other.address().equals(Optional.of(master.address())));
         }
 
         boolean reportsDifferentSwarm() {
@@ -173,14 +206,13 @@ public record ClusterReport(
             return status.isPresent() && !status.get().peers().enabled();
         }
 
-        /** Returns whether the Swarm node runs on this agent's host, judging by its address or its host name. */
+        /** Returns whether the node could run on this agent's host. {@link Host#nodes} also considers the other agents. */
         public boolean hostsNode(SwarmMembership.Node swarmNode) {
-            return swarmNode.address().filter(addresses()::contains).isPresent()
-                    || swarmNode.hostname().equals(Optional.of(name()));
-        }
-
-        public boolean hostsManager(Manager manager) {
-            return hostsNode(SwarmMembership.Node.of(manager));
+            HostIdentity identity = HostIdentity.ofAgent(name(), nodeId(), addresses());
+            return swarmNode
+                    .identity()
+                    .findAgent(List.of(this), _ -> identity, List.of())
+                    .isPresent();
         }
 
         /** Returns whether an operator has taken the host out of service. */
@@ -231,36 +263,55 @@ public record ClusterReport(
 
     /** Compares the agents' reports. The first agent must be this host. */
     public static ClusterReport of(List<Agent> agents, Instant now) {
+        List<Agent> withoutServices =
+                agents.stream().map(Agent::withoutServiceList).toList();
+        Presence presence = HostJoin.of(withoutServices, now);
+        List<Finding> problems = ClusterFindings.of(presence);
         List<AddressHolder> holders =
                 AddressGroup.of(agents).stream().map(AddressHolder::of).toList();
-        Presence presence = new Presence(agents, now);
         return new ClusterReport(
-                agents.stream().map(Agent::withoutServiceList).toList(),
-                ClusterFindings.of(presence),
-                holders,
-                ServiceList.select(presence),
-                now);
+                withoutServices, problems, holders, selectServiceList(agents, presence, problems), now, presence);
     }
 
-    /** Returns the rows of the host table. */
+    /** Selects the best list among the hosts' reports, and corrects it for what its source cannot know. */
+    private static Optional<ServiceList> selectServiceList(
+            List<Agent> agents, Presence presence, List<Finding> problems) {
+        Set<String> downHosts =
+                presence.down().stream().flatMap(host -> host.names().stream()).collect(Collectors.toSet());
+        Set<String> faulty = ServiceList.namesOfFaulty(problems.stream().flatMap(Finding::flatten));
+        // During a split-brain, the tasks that one side misses may be running on the other.
+        Predicate<ServiceList.Service> mayRunElsewhere =
+                service -> presence.isSplit() && service.lacksTasks() && !faulty.contains(service.name());
+        Optional<ServiceList> outdated = Optional.empty();
+        for (Agent agent : agents) {
+            Optional<ServiceList> list = agent.status().flatMap(HostReport::serviceList);
+            if (list.isPresent()
+                    && list.get().current()
+                    && agent.freshSwarm(presence.now()).isPresent()) {
+                return Optional.of(list.get().reassess(/* isCurrent= */ true, downHosts, mayRunElsewhere));
+            }
+            outdated = outdated.isPresent() ? outdated : list;
+        }
+        return outdated.map(list -> list.reassess(/* isCurrent= */ false, downHosts, mayRunElsewhere));
+    }
+
+    /** Returns the rows of the host table, sorted by address. */
     @JsonProperty
-    public List<HostRow> hosts() {
-        return HostRow.listAll(presence());
+    public List<Host> hosts() {
+        return presence.allHosts()
+                .sorted(Comparator.comparing(Host::address, AddressGroup.BY_ADDRESS))
+                .toList();
     }
 
     /** Returns the state of the Swarm, or empty if none of the hosts is in a Swarm. */
     @JsonProperty
     public Optional<SwarmOverview> swarm() {
-        return SwarmOverview.of(presence());
-    }
-
-    public Presence presence() {
-        return new Presence(agents, at);
+        return SwarmOverview.of(presence);
     }
 
     /** Returns the title of a finding, or one title for all hosts that are down if it is about one of them. */
     public String headline(Finding finding) {
-        int down = presence().down().size();
+        int down = presence.down().size();
         return isAboutDownHost(finding) && down > 1
                 ? down + " of " + agents.size() + " hosts are down"
                 : finding.title();
@@ -268,7 +319,7 @@ public record ClusterReport(
 
     public boolean isAboutDownHost(Finding finding) {
         return finding.code() == FindingCode.HOST_UNREACHABLE
-                && presence().down().stream().anyMatch(agent -> agent.name().equals(finding.subject()));
+                && presence.down().stream().anyMatch(host -> host.name().equals(finding.subject()));
     }
 
     /** Returns a sentence that names the owner of each VIP that has one. */
@@ -277,7 +328,7 @@ public record ClusterReport(
                 .filter(group -> group.holder().isPresent())
                 .map(group -> Excerpt.join(", ", group.addresses()) + " is on "
                         + group.holder().orElseThrow() + ".");
-        Stream<String> ofServices = presence().self().status().stream()
+        Stream<String> ofServices = presence.self().status().stream()
                 .flatMap(local -> local.vrrp().serviceAddresses().stream())
                 .filter(address -> !address.holders().isEmpty())
                 .map(address -> address.address() + " is on " + TextFormat.joinWithAnd(address.holders()) + ".");
@@ -289,7 +340,7 @@ public record ClusterReport(
         Stream<String> configured = addresses.stream()
                 .filter(group -> group.addresses().contains(vip))
                 .flatMap(group -> group.holder().stream());
-        Stream<String> ofService = presence().self().status().stream()
+        Stream<String> ofService = presence.self().status().stream()
                 .flatMap(local -> local.vrrp().serviceAddresses().stream())
                 .filter(address -> address.address().equals(vip))
                 .flatMap(address -> address.holders().stream());
@@ -306,7 +357,7 @@ public record ClusterReport(
     /** Returns the first line of {@code holdfast status}, which sums up what is wrong. Empty without errors. */
     @JsonProperty
     public Optional<String> summary() {
-        if (presence().isIsolated()) {
+        if (presence.isIsolated()) {
             // An isolated host cannot tell what is wrong with the other hosts.
             return problems.stream().findFirst().map(cause -> cause.title() + ".");
         }
@@ -318,16 +369,18 @@ public record ClusterReport(
                 .limit(MAX_HEADLINES)
                 .toList());
         describeStoppedServices().ifPresent(sentences::add);
-        return Optional.of(String.join(" ", sentences)).filter(text -> !text.isEmpty());
+        return sentences.isEmpty() ? Optional.empty() : Optional.of(String.join(" ", sentences));
     }
 
     /**
      * Names the services that stopped when the quorum was lost. Without a leader, there are no findings about services.
      */
     public Optional<String> describeStoppedServices() {
-        return presence()
-                .views()
-                .filter(swarm -> swarm.is(SwarmState.NO_LEADER) && !presence().hasLeader())
+        if (presence.hasLeader()) {
+            return Optional.empty();
+        }
+        return presence.views()
+                .filter(swarm -> swarm.is(SwarmState.NO_LEADER))
                 .flatMap(swarm -> swarm.services().stream())
                 .map(ServicesReport::missing)
                 .filter(names -> !names.isEmpty())
@@ -366,14 +419,15 @@ public record ClusterReport(
     /** Returns the names of the hosts that do not respond, and whose absence is not planned. */
     @JsonProperty
     public List<String> lost() {
-        return presence().lost().stream().map(Agent::name).toList();
+        return presence.hostsWhere(Host::isLost).stream().map(Host::name).toList();
     }
 
     /** Returns whether all hosts and services were checked, so that no problem can be hidden. */
     @JsonProperty
     public boolean measured() {
-        return !presence().lacksReports()
-                && !presence().hasBrokenLink()
+        return !presence.lacksReports()
+                && !presence.hasBrokenLink()
+                && !presence.isSplit()
                 && !isLeaderless()
                 && !has(FindingCode.SERVICE_STARTING)
                 && !has(FindingCode.CHECK_PENDING)
@@ -382,13 +436,12 @@ public record ClusterReport(
 
     /** Returns whether no manager has a current list of the services, although there is a leader. */
     public boolean lacksServiceList() {
-        return presence().hasLeader()
-                && serviceList.filter(ServiceList::current).isEmpty();
+        return presence.hasLeader() && serviceList.filter(ServiceList::current).isEmpty();
     }
 
     /** Returns whether there is a Swarm, and no host can list its nodes and services now. */
     public boolean isLeaderless() {
-        boolean hasManager = presence().views().anyMatch(SwarmReport::isManager);
-        return !presence().hasLeader() && (hasManager || reportsMissingLeader() || has(FindingCode.DOCKER_DOWN));
+        boolean hasManager = presence.views().anyMatch(SwarmReport::isManager);
+        return !presence.hasLeader() && (hasManager || reportsMissingLeader() || has(FindingCode.DOCKER_DOWN));
     }
 }

@@ -63,7 +63,7 @@ public final class ClusterStatusText {
             return "The other hosts are not shown, because this agent has not connected to them yet.\n";
         }
         return "No other host has joined yet. To add one, run this on the new host: sudo holdfast join "
-                + HostRow.addressOf(local) + "\n";
+                + report.presence().self().address() + "\n";
     }
 
     private static Stream<List<String>> addressRows(List<Agent> agents, Clock clock) {
@@ -86,7 +86,7 @@ public final class ClusterStatusText {
         return members.stream().map(Member::host).collect(Collectors.joining(separator));
     }
 
-    private static String formatHosts(List<HostRow> hosts, boolean inSwarm) {
+    private static String formatHosts(List<Host> hosts, boolean inSwarm) {
         List<String> headers = new ArrayList<>(List.of("HOST", "ADDRESS", "VRRP"));
         if (inSwarm) {
             headers.addAll(List.of("ROLE", "STATUS", "AVAILABILITY"));
@@ -97,9 +97,9 @@ public final class ClusterStatusText {
         return TextFormat.table(headers, hosts.stream().map(host -> hostRow(host, inSwarm, headers.size())));
     }
 
-    private static List<String> hostRow(HostRow host, boolean inSwarm, int columns) {
+    private static List<String> hostRow(Host host, boolean inSwarm, int columns) {
         String vrrp =
-                host.condition() == HostRow.Condition.ONLINE ? host.vrrp().orElse(EMPTY_CELL) : words(host.condition());
+                host.condition() == Host.Condition.ONLINE ? host.vrrp().orElse(EMPTY_CELL) : words(host.condition());
         List<String> cells = new ArrayList<>(List.of(host.name(), host.address(), vrrp));
         if (inSwarm) {
             cells.addAll(List.of(cell(host.role()), cell(host.nodeState()), cell(host.availability())));
@@ -108,7 +108,7 @@ public final class ClusterStatusText {
         return cells.subList(0, columns);
     }
 
-    private static String formatDetails(HostRow host) {
+    private static String formatDetails(Host host) {
         return Stream.concat(host.details().stream(), host.hold().stream()).collect(Collectors.joining("; "));
     }
 

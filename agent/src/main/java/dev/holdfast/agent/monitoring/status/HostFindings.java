@@ -20,7 +20,6 @@ import dev.holdfast.vrrp.net.IpAddress;
 import dev.holdfast.vrrp.net.IpFamily;
 import dev.holdfast.vrrp.wire.HmacSettings.HmacMode;
 import dev.holdfast.vrrp.wire.RejectReason;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumSet;
@@ -29,22 +28,14 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * Derives this host's problems ({@link Finding}s) from its {@link AgentSnapshot}: VRRP faults, rejected advertisements,
  * configuration errors, failing hooks and alerts, and the self-healing findings about the Swarm.
- * {@link ClusterFindings} adds the problems that involve several hosts.
+ * {@code ClusterFindings} adds the problems that involve several hosts.
  */
 public final class HostFindings {
-    /**
-     * A service VIP whose VRRP instance appears within this time after the agent's start is not new, and so gets no
-     * {@link #DEPLOYMENT_GRACE}.
-     */
-    private static final Duration STARTUP_TIME = Duration.ofSeconds(10);
-
-    /** How long a new service VIP may lack a container before that is a problem. */
-    private static final Duration DEPLOYMENT_GRACE = Duration.ofMinutes(10);
-
     private static final Set<RejectReason> WRONG_KEY_REASONS =
             EnumSet.of(RejectReason.HMAC_MISSING, RejectReason.HMAC_BAD, RejectReason.HMAC_UNKNOWN_KEY);
 
@@ -98,11 +89,28 @@ public final class HostFindings {
                 .forEach(report -> problems.add(Finding.of(FindingCode.AGENT_INCOMPATIBLE, report.agent())));
 
         Optional<World> world = status.healing().map(healing -> healing.round().world());
-        return Triage.of(problems, status.plannedWork(), world).stream()
+        return triage(problems, status.plannedWork(), world, status.serviceRouters()).stream()
                 .map(problem -> problem.asLocal(status.node()).with(Finding.INSTALLATION, HostCommands.LOCAL.label()))
                 // Only the first findings are shown, so thousands of stopped services must not crowd out their cause.
                 .sorted(Comparator.comparing(Finding::severity)
                         .thenComparing(problem -> problem.is(Trait.SERVICE_FAULT)))
+                .toList();
+    }
+
+    /** Returns the findings that are not expected, followed by reminders about stale nodes and unfinished maintenance. */
+    static List<Finding> triage(
+            List<Finding> findings, PlannedWork planned, Optional<World> world, List<InstanceStatus> serviceRouters) {
+        List<Finding> remaining = Triage.onHost(findings, planned, world, serviceRouters);
+        if (world.isEmpty() || !world.get().hasLeader()) {
+            return remaining;
+        }
+        StaleNodes stale = new StaleNodes(world.get(), planned.members());
+        PlannedAbsence absence = new PlannedAbsence(world.get(), planned, stale);
+        return Stream.of(
+                        Triage.inSwarm(remaining, world.get(), stale, absence),
+                        stale.findings().toList(),
+                        absence.reminders())
+                .flatMap(List::stream)
                 .toList();
     }
 
@@ -239,7 +247,7 @@ public final class HostFindings {
         List<String> vips =
                 spec.addresses().stream().map(vip -> vip.address().toString()).toList();
         Finding finding = Finding.of(code, spec.name());
-        return vips.isEmpty() ? finding : finding.with("vips", AddressGroup.summarize(vips));
+        return vips.isEmpty() ? finding : finding.with("vips", VrrpReport.summarize(vips));
     }
 
     private void checkConfiguration(AgentSnapshot.Configuration configuration) {
@@ -278,32 +286,10 @@ public final class HostFindings {
         return finding.value("warning").isPresent() && !finding.remote();
     }
 
-    /** Returns whether the finding is about a new service VIP whose service is probably still being deployed. */
-    private boolean awaitsFirstContainer(Finding finding, World world) {
-        return finding.code() == FindingCode.VIP_NOT_SERVED
-                && status.serviceRouters().stream()
-                        .anyMatch(vrrp -> hasAddress(vrrp.spec(), finding.subject()) && isNewAndUnused(vrrp, world));
-    }
-
-    private static boolean hasAddress(InstanceSpec spec, String address) {
-        return spec.addresses().stream()
-                .anyMatch(vip -> vip.address().toInetAddress().getHostAddress().equals(address));
-    }
-
-    private static boolean isNewAndUnused(InstanceStatus vrrp, World world) {
-        boolean neverMaster = vrrp.transitions().getOrDefault(VrrpState.MASTER, 0L) == 0;
-        boolean addedAfterStart =
-                vrrp.since().isAfter(world.transientState().startedAt().wall().plus(STARTUP_TIME));
-        boolean addedRecently = vrrp.since().isAfter(world.now().wall().minus(DEPLOYMENT_GRACE));
-        return neverMaster && addedAfterStart && addedRecently;
-    }
-
     private void checkSwarm(HealerStatus healing) {
-        Findings.of(healing.round(), status.node()).stream()
-                .filter(finding ->
-                        !awaitsFirstContainer(finding, healing.round().world()))
-                .forEach(problems::add);
-        if (!status.peers().enabled() && healing.round().world().managers().size() > 1) {
+        World world = healing.round().world();
+        problems.addAll(Findings.of(healing.round(), status.node()));
+        if (!status.peers().enabled() && world.managers().size() > 1) {
             problems.add(Finding.of(FindingCode.HOST_NOT_JOINED, status.node()).with("noToken", true));
         }
     }

@@ -45,6 +45,9 @@ public record HostReport(
         Optional<AgentSnapshot.ProcessCounters> process,
         @JsonUnwrapped Network network) {
 
+    /** The maximum number of findings accepted from one host, whose report is untrusted. */
+    static final int MAX_PROBLEMS = 50;
+
     /**
      * The configuration in use. Its serious warnings are findings, and {@code holdfast check} prints all.
      *
@@ -91,7 +94,7 @@ public record HostReport(
      * services, the whole report would be too large to send.
      */
     public HostReport withAcceptedProblems() {
-        return with(problems.stream().limit(ClusterFindings.MAX_PER_HOST).toList(), serviceList);
+        return with(problems.stream().limit(MAX_PROBLEMS).toList(), serviceList);
     }
 
     private HostReport with(List<Finding> newProblems, Optional<ServiceList> newServiceList) {

@@ -49,7 +49,7 @@ public final class ReportCodec {
         List<ObjectNode> problems = status.path("problems")
                 .valueStream()
                 .filter(JsonNode::isObject)
-                .limit(ClusterFindings.MAX_PER_HOST)
+                .limit(HostReport.MAX_PROBLEMS)
                 .map(problem -> ((ObjectNode) problem)
                         .put("host", name)
                         .put("remote", true)

@@ -6,7 +6,6 @@ import com.fasterxml.jackson.annotation.JsonEnumDefaultValue;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.holdfast.agent.findings.Definition.Trait;
 import dev.holdfast.agent.findings.Finding;
-import dev.holdfast.agent.monitoring.status.ClusterReport.Agent;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
@@ -16,10 +15,12 @@ import dev.holdfast.swarm.core.reason.LabeledEnum;
 import dev.holdfast.swarm.core.services.TaskCheck;
 import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.core.world.services.TaskMap;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -90,12 +91,12 @@ public record ServiceList(boolean current, List<Service> services, int omitted) 
             Optional<Pinning> pinning,
             List<String> dataHosts) {
 
-        /** Corrects the state for hosts that are down, and for a list that is no longer current. */
-        private Service reassess(boolean current, Set<String> downHosts) {
-            boolean lost = !hosts.isEmpty() && downHosts.containsAll(hosts);
-            State newState = lost ? State.HOST_DOWN : current ? state : State.UNKNOWN;
-            return new Service(
-                    name, newState, running.filter(_ -> current && !lost), desired, hosts, pinning, dataHosts);
+        boolean lacksTasks() {
+            return state == State.DOWN || state == State.DEGRADED;
+        }
+
+        private Service withUnknownTasks(State newState) {
+            return new Service(name, newState, /* running= */ Optional.empty(), desired, hosts, pinning, dataHosts);
         }
     }
 
@@ -124,28 +125,30 @@ public record ServiceList(boolean current, List<Service> services, int omitted) 
         return Optional.of(sorted(/* current= */ false, lastKnown, /* omitted= */ 0));
     }
 
-    /** Selects the best list among the hosts' reports, and corrects it for the hosts that are known to be down. */
-    static Optional<ServiceList> select(Presence presence) {
-        List<Agent> sources = presence.agents().stream()
-                .filter(agent -> agent.status().flatMap(HostReport::serviceList).isPresent())
-                .toList();
-        Optional<Agent> fresh = sources.stream()
-                .filter(agent -> listOf(agent).current()
-                        && agent.freshSwarm(presence.now()).isPresent())
-                .findFirst();
-        Set<String> downHosts = presence.down().stream().map(Agent::name).collect(Collectors.toSet());
-        return fresh.or(() -> sources.stream().findFirst())
-                .map(ServiceList::listOf)
-                .map(list -> sorted(
-                        fresh.isPresent(),
-                        list.services().stream()
-                                .map(service -> service.reassess(fresh.isPresent(), downHosts))
-                                .toList(),
-                        list.omitted()));
+    /**
+     * Returns a copy that is corrected for what the host that made this list cannot know.
+     *
+     * @param downHosts the names of the hosts that are known to be down
+     * @param isUncertain selects the services whose state is unknown even if the list is current
+     */
+    ServiceList reassess(boolean isCurrent, Set<String> downHosts, Predicate<Service> isUncertain) {
+        List<Service> corrected = new ArrayList<>();
+        for (Service service : services) {
+            if (!service.hosts().isEmpty() && downHosts.containsAll(service.hosts())) {
+                corrected.add(service.withUnknownTasks(State.HOST_DOWN));
+            } else {
+                corrected.add(
+                        isCurrent && !isUncertain.test(service) ? service : service.withUnknownTasks(State.UNKNOWN));
+            }
+        }
+        return sorted(isCurrent, corrected, omitted);
     }
 
-    private static ServiceList listOf(Agent agent) {
-        return agent.status().flatMap(HostReport::serviceList).orElseThrow();
+    /** Returns the names of the services about which there is an error or a warning. */
+    static Set<String> namesOfFaulty(Stream<Finding> findings) {
+        return findings.filter(finding -> finding.isProblem() && finding.is(Trait.SERVICE_FAULT))
+                .map(Finding::subject)
+                .collect(Collectors.toSet());
     }
 
     private static ServiceList sorted(boolean current, List<Service> services, int omitted) {
@@ -161,10 +164,7 @@ public record ServiceList(boolean current, List<Service> services, int omitted) 
         TaskMap taskMap = world.persistentState().taskMap();
         var runningOf = SwarmTask.byService(
                 TaskCheck.runningTasks(world.docker().snapshot().orElseThrow(), workload));
-        Set<String> faulty = problems.stream()
-                .filter(finding -> finding.isProblem() && finding.is(Trait.SERVICE_FAULT))
-                .map(Finding::subject)
-                .collect(Collectors.toSet());
+        Set<String> faulty = namesOfFaulty(problems.stream());
         return workload.services().stream()
                 .map(spec -> describe(
                         spec, workload.tasksOf(spec), runningOf.apply(spec), faulty.contains(spec.name()), taskMap))

@@ -7,9 +7,12 @@ import dev.holdfast.agent.findings.FindingCode;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.peer.Member;
 import dev.holdfast.swarm.core.world.World;
+import dev.holdfast.swarm.core.world.nodes.HostIdentity;
 import dev.holdfast.swarm.core.world.services.TaskMap;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -27,7 +30,39 @@ import java.util.stream.Stream;
  *   <li>Its host is not a member, this agent has never seen the node ready, and no service is pinned to it.
  * </ul>
  */
-public record StaleNodes(World world, List<Member> members) {
+public final class StaleNodes {
+    private final World world;
+
+    /** The member list's entry for each node's host, by node ID. A forgotten host keeps an entry too. */
+    private final Map<String, Member> entryByNode = new HashMap<>();
+
+    public StaleNodes(World world, List<Member> entries) {
+        this.world = world;
+        List<Member> members = entries.stream().filter(Member::isMember).toList();
+        List<HostIdentity> nodes = nodes().map(StaleNodes::identityOf).toList();
+        for (HostIdentity node : nodes) {
+            // A host that was renamed is both a member and forgotten.
+            node.findAgent(members, this::identityOf, nodes)
+                    .or(() -> node.findAgent(entries, this::identityOf, nodes))
+                    .ifPresent(entry -> entryByNode.put(node.nodeId().orElseThrow(), entry));
+        }
+    }
+
+    private static HostIdentity identityOf(TaskMap.Node node) {
+        return HostIdentity.ofNode(node.id(), Optional.of(node.host()), node.address());
+    }
+
+    private HostIdentity identityOf(Member member) {
+        Optional<String> nodeId = world.peers()
+                .findByName(member.name())
+                .flatMap(peer -> peer.report().nodeId());
+        return HostIdentity.ofAgent(member.name(), nodeId, member.details().addresses());
+    }
+
+    /** Returns the member of the Holdfast cluster on whose host the node runs. */
+    Optional<Member> findMember(TaskMap.Node node) {
+        return Optional.ofNullable(entryByNode.get(node.id())).filter(Member::isMember);
+    }
 
     /** Returns whether a peer that is expected but has never joined is only a stale node's name or address. */
     public boolean explains(PeersStatus.Peer peer) {
@@ -80,11 +115,8 @@ public record StaleNodes(World world, List<Member> members) {
                 && other.downSince().map(downSince::isBefore).orElse(true))) {
             return true;
         }
-        // The member list keeps an entry for a forgotten host, for which isMember() is false.
-        List<Member> entries =
-                members.stream().filter(member -> belongsTo(node, member)).toList();
-        if (!entries.isEmpty()) {
-            return entries.stream().noneMatch(Member::isMember);
+        if (entryByNode.containsKey(node.id())) {
+            return findMember(node).isEmpty();
         }
         // The host has never been a member. drainedSince only records a drain by the user, not one by Holdfast. If
         // downSince equals firstListedAt, the node was already Down when this agent first saw it.
@@ -96,22 +128,6 @@ public record StaleNodes(World world, List<Member> members) {
     private boolean isOnlyNodeOfSomeService(TaskMap.Node node) {
         return world.persistentState().taskMap().services().stream()
                 .anyMatch(service -> nodes().allMatch(other -> service.isAllowedOn(other.id()) == other.equals(node)));
-    }
-
-    /**
-     * Returns whether the node runs on the member's host. If any node has the member's name, only the name decides,
-     * because a new host may reuse an old one's address. Otherwise the Swarm may know the member under another name, so
-     * the address or the reported node ID decides.
-     */
-    private boolean belongsTo(TaskMap.Node node, Member member) {
-        if (nodes().anyMatch(other -> other.host().equals(member.name()))) {
-            return node.host().equals(member.name());
-        }
-        return node.address().filter(member.details().addresses()::contains).isPresent()
-                || world.peers()
-                        .findByName(member.name())
-                        .filter(peer -> peer.report().isFromNode(node.id()))
-                        .isPresent();
     }
 
     private Stream<TaskMap.Node> nodes() {

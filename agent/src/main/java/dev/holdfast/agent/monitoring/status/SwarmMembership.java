@@ -11,6 +11,8 @@ import dev.holdfast.swarm.core.peer.StateVersion;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.recovery.NodeHolds;
 import dev.holdfast.swarm.core.world.World;
+import dev.holdfast.swarm.core.world.nodes.HostIdentity;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -68,6 +70,10 @@ public record SwarmMembership(
                     /* holdReason= */ Optional.empty());
         }
 
+        HostIdentity identity() {
+            return HostIdentity.ofNode(id, hostname, address);
+        }
+
         static Node of(SwarmNode node, World world) {
             // SwarmNode.availability() is only the operator's choice, so add Holdfast's pause or drain to it.
             Availability unlessDrained = node.isPausedByHoldfast() ? Availability.PAUSE : node.availability();
@@ -102,21 +108,27 @@ public record SwarmMembership(
                 snapshot.flatMap(SwarmSnapshot::leader).map(Manager::displayName));
     }
 
+    Optional<String> leaderId() {
+        return managers.stream().filter(Manager::leader).map(Manager::id).findFirst();
+    }
+
     /** Returns whether the reporting host considers itself the leader. */
     boolean isOwnNodeLeader() {
-        return managers.stream().anyMatch(manager -> manager.leader() && nodeId.equals(Optional.of(manager.id())));
+        return nodeId.isPresent() && nodeId.equals(leaderId());
+    }
+
+    boolean hasManager(String id) {
+        return managers.stream().anyMatch(manager -> manager.id().equals(id));
     }
 
     /**
-     * Returns whether Docker lists the host as alive. For a manager, its Raft reachability is used, because Raft
+     * Returns whether Docker lists one of the nodes as alive. For a manager, its Raft reachability is used, because Raft
      * notices a failure before the node's heartbeats time out.
      */
-    boolean reaches(ClusterReport.Agent host) {
-        return knownNodes()
-                .filter(host::hostsNode)
-                .findFirst()
-                .filter(Node::ready)
-                .isPresent();
+    boolean reaches(Collection<String> nodeIds) {
+        return managers.stream().anyMatch(manager -> nodeIds.contains(manager.id()) && manager.isReachable())
+                || nodes.stream()
+                        .anyMatch(node -> nodeIds.contains(node.id()) && node.ready() && !hasManager(node.id()));
     }
 
     /**

@@ -1,6 +1,5 @@
 package dev.holdfast.agent.monitoring.status;
 
-import dev.holdfast.agent.monitoring.status.ClusterReport.Agent;
 import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.swarm.core.cluster.Quorum;
 import dev.holdfast.swarm.core.cluster.SwarmState;
@@ -20,7 +19,7 @@ import java.util.stream.Stream;
  * @param description the state of the Swarm on that host, in words
  * @param leader the leader's name and address, if there is a leader
  * @param faultTolerance the number of managers that can fail without a loss of quorum; empty if that is not known
- * @param warning why the leader and the nodes' states may be out of date
+ * @param warning why the leader and the nodes' states may be out of date or incomplete
  * @param recovery the quorum recovery that is in progress, if any
  */
 public record SwarmOverview(
@@ -73,7 +72,7 @@ public record SwarmOverview(
 
     /** Summarizes the hosts' reports. Returns empty if none of the hosts is in a Swarm. */
     static Optional<SwarmOverview> of(Presence presence) {
-        return selectSource(presence.agents(), presence.now()).map(source -> {
+        return selectSource(presence).map(source -> {
             SwarmReport swarm = source.swarm().orElseThrow();
             Optional<String> leader = swarm.membership().leader();
             Optional<String> warning = leader.flatMap(_ -> findWarning(source, presence));
@@ -81,7 +80,7 @@ public record SwarmOverview(
                     source.name(),
                     swarm.lastPoll().state().map(SwarmOverview::describe).orElse("not checked yet"),
                     leader,
-                    faultTolerance(presence.views()).filter(_ -> leader.isPresent() && warning.isEmpty()),
+                    leader.isPresent() && warning.isEmpty() ? faultTolerance(presence.views()) : Optional.empty(),
                     warning,
                     findRecovery(presence));
         });
@@ -115,58 +114,63 @@ public record SwarmOverview(
      * Selects the host whose view is shown. In order of importance, it prefers a host that has a reliable view, whose
      * Docker is not down, and that is responsible for a recovery.
      */
-    private static Optional<Agent> selectSource(List<Agent> agents, Instant now) {
-        return agents.stream()
-                .filter(agent -> agent.swarm()
-                        .filter(swarm -> !swarm.is(SwarmState.INACTIVE))
-                        .isPresent())
+    private static Optional<Host> selectSource(Presence presence) {
+        return presence.hosts().stream()
+                .filter(host -> host.swarm().isPresent() && !host.is(SwarmState.INACTIVE))
                 // True sorts after false.
-                .max(Comparator.comparing((Agent agent) -> hasReliableView(agent, now))
-                        .thenComparing(agent -> !agent.swarm().orElseThrow().is(SwarmState.DOCKER_DOWN))
-                        .thenComparing(agent -> agent.swarm().orElseThrow().isResponsible()));
+                .max(Comparator.comparing((Host host) -> hasReliableView(host, presence.now()))
+                        .thenComparing(host -> !host.is(SwarmState.DOCKER_DOWN))
+                        .thenComparing(host -> host.swarm().orElseThrow().isResponsible()));
     }
 
-    private static boolean hasReliableView(Agent agent, Instant now) {
-        SwarmReport swarm = agent.swarm().orElseThrow();
+    private static boolean hasReliableView(Host host, Instant now) {
         boolean namesStaleLeader =
-                swarm.membership().leader().isPresent() && agent.freshSwarm(now).isEmpty();
-        // A worker does not know the leader.
-        return !swarm.is(SwarmState.WORKER) && !namesStaleLeader;
+                host.swarm().orElseThrow().membership().leader().isPresent()
+                        && host.agent().freshSwarm(now).isEmpty();
+        // Neither a worker nor a host that is changing sides knows the leader.
+        return !host.is(SwarmState.WORKER) && !host.awaitsMerge() && !namesStaleLeader;
     }
 
     /**
-     * Returns a warning if the source's view may be out of date: it still lists a host as alive although that host is
-     * lost or its Docker is down, or the source's own Docker is slow to respond.
+     * Returns a warning if the source's view is only that of one side, or may be out of date: it still lists a host as
+     * alive although that host is lost or its Docker is down, or the source's own Docker is slow to respond.
      */
-    private static Optional<String> findWarning(Agent source, Presence presence) {
-        List<Agent> doubtful = presence.agents().stream()
-                .filter(agent -> presence.lost().contains(agent)
-                        || agent.swarm()
-                                .filter(own -> own.is(SwarmState.DOCKER_DOWN))
-                                .isPresent())
-                .filter(source.swarm().orElseThrow().membership()::reaches)
+    private static Optional<String> findWarning(Host source, Presence presence) {
+        if (presence.isSplit()) {
+            return Optional.of("The Swarm is split into separate clusters, which are led by "
+                    + TextFormat.joinWithAnd(presence.rivalLeaders())
+                    + ". The services are listed as one of them sees them.");
+        }
+        SwarmMembership view = source.swarm().orElseThrow().membership();
+        List<Host> doubtful = presence.hosts().stream()
+                .filter(host -> host.isLost() || host.is(SwarmState.DOCKER_DOWN))
+                .filter(host -> view.reaches(
+                        host.nodes().stream().map(SwarmMembership.Node::id).toList()))
                 .toList();
         if (!doubtful.isEmpty()) {
             return Optional.of("The Swarm's state may be out of date: there is no response from "
                     + Presence.names(doubtful) + ", and Docker takes up to 45 s to notice a lost node.");
         }
-        return source.freshSwarm(presence.now()).isPresent()
-                ? Optional.empty()
-                : Optional.of(
-                        "The Swarm's state may be out of date: Docker on " + source.name() + " is slow to respond.");
+        if (source.agent().freshSwarm(presence.now()).isEmpty()) {
+            return Optional.of(
+                    "The Swarm's state may be out of date: Docker on " + source.name() + " is slow to respond.");
+        }
+        return Optional.empty();
     }
 
     private static Optional<RunningRecovery> findRecovery(Presence presence) {
+        Optional<Host> recovering = presence.hosts().stream()
+                .filter(host ->
+                        recoveryOf(host).filter(RecoveryProgress::hasForced).isPresent())
+                .findFirst();
         // A manager that is merely isolated from a leader also runs the safety checks, but that is not a recovery.
-        return presence.agents().stream()
-                .filter(agent ->
-                        recoveryOf(agent).filter(RecoveryProgress::hasForced).isPresent())
-                .findFirst()
-                .or(() -> presence.findResponsibleManager().filter(_ -> !presence.hasLeader()))
-                .flatMap(agent -> recoveryOf(agent).map(progress -> RunningRecovery.of(agent.name(), progress)));
+        if (recovering.isEmpty() && !presence.hasLeader()) {
+            recovering = presence.findResponsibleHost();
+        }
+        return recovering.flatMap(host -> recoveryOf(host).map(progress -> RunningRecovery.of(host.name(), progress)));
     }
 
-    private static Optional<RecoveryProgress> recoveryOf(Agent agent) {
-        return agent.swarm().flatMap(SwarmReport::recovery).filter(progress -> progress.phase() != Phase.DONE);
+    private static Optional<RecoveryProgress> recoveryOf(Host host) {
+        return host.swarm().flatMap(SwarmReport::recovery).filter(progress -> progress.phase() != Phase.DONE);
     }
 }

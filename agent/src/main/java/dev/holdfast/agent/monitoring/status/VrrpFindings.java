@@ -91,7 +91,7 @@ final class VrrpFindings {
                 .flatMap(group -> group.members().stream())
                 .map(member -> member.instance().name());
         return finding.withSubject(vips.getFirst())
-                .with("vips", AddressGroup.summarize(vips))
+                .with("vips", VrrpReport.summarize(vips))
                 .failingOn(Stream.concat(vips.stream(), instances).distinct().toList());
     }
 
@@ -161,8 +161,7 @@ final class VrrpFindings {
                                 failing.stream().map(TrackerStatus::name).toList())
                         .with("result", failing.getFirst().detail())
                         .with("owner", master.host());
-                // The checked service may be waiting for a host that is rebooting.
-                add(group, agents.stream().anyMatch(presence::isAbsencePlanned) ? finding.asTemporaryNote() : finding);
+                add(group, finding);
             }
         }
     }
@@ -174,8 +173,7 @@ final class VrrpFindings {
                         .anyMatch(agent -> agent.isUnreachableBecause(
                                 UnreachableReason.SLOW, UnreachableReason.ONE_WAY, UnreachableReason.NOT_UNDERSTOOD));
         List<Member> masters = group.membersIn(VrrpState.MASTER);
-        // An operator who takes a host out of service accepts that a VIP may have no failover target.
-        if (masters.size() == 1 && agents.size() > 1 && !mayHaveSuccessor && !presence.hasPlannedWork()) {
+        if (masters.size() == 1 && agents.size() > 1 && !mayHaveSuccessor) {
             long hostCount = group.members().size() + unreachableCount;
             add(
                     group,

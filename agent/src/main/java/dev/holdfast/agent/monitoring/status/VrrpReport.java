@@ -42,4 +42,9 @@ public record VrrpReport(
     static Map<String, Long> byLabel(Map<RejectReason, Long> counts) {
         return counts.keySet().stream().collect(Collectors.toMap(RejectReason::label, counts::get));
     }
+
+    /** Returns a short description of the addresses, for example "10.0.0.70 and 2 more". */
+    static String summarize(List<String> addresses) {
+        return addresses.getFirst() + (addresses.size() == 1 ? "" : " and " + (addresses.size() - 1) + " more");
+    }
 }

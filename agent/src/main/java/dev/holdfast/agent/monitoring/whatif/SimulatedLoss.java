@@ -1,6 +1,8 @@
 package dev.holdfast.agent.monitoring.whatif;
 
 import dev.holdfast.agent.monitoring.status.ClusterReport;
+import dev.holdfast.agent.monitoring.status.Host;
+import dev.holdfast.agent.monitoring.status.Presence;
 import dev.holdfast.agent.monitoring.status.SwarmMembership;
 import dev.holdfast.agent.monitoring.status.SwarmReport;
 import dev.holdfast.swarm.core.cluster.Manager;
@@ -10,6 +12,7 @@ import dev.holdfast.vrrp.engine.spec.VipAddress;
 import dev.holdfast.vrrp.net.IpPrefix;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -37,7 +40,13 @@ final class SimulatedLoss {
      * @throws IllegalArgumentException if a name is unknown; the message lists what is accepted
      */
     SimulatedLoss(List<String> lostNames, ClusterReport cluster, List<Manager> managers, List<Placements.Node> nodes) {
-        List<List<String>> aliasesOfEachHost = findAliases(cluster, managers, nodes);
+        List<List<String>> hosts = findAliases(cluster.presence(), managers, nodes);
+        List<List<String>> witnesses = witnesses(cluster)
+                .map(witness -> Stream.concat(Stream.of(witness.name()), witness.address().stream())
+                        .toList())
+                .toList();
+        List<List<String>> aliasesOfEachHost =
+                Stream.concat(hosts.stream(), witnesses.stream()).toList();
         Map<String, Set<IpPrefix>> knownNetworks = networksByName(cluster);
         for (String lostName : lostNames) {
             if (knownNetworks.containsKey(lostName)) {
@@ -53,20 +62,19 @@ final class SimulatedLoss {
                         "unknown host, witness or network '" + lostName + "'; expected one of: " + accepted);
             }
         }
-        addAliases(aliasesOfEachHost);
+        // A witness can be one of the hosts, in which case the loss of either is the loss of both.
+        addAliases(witnesses);
+        addAliases(hosts);
+        addAliases(witnesses);
     }
 
-    /** Adds all aliases of the lost hosts, transitively: a shared ID or address links an agent to its Swarm node. */
-    private void addAliases(List<List<String>> aliasesOfEachHost) {
-        int previousSize;
-        do {
-            previousSize = lostAliases.size();
-            for (List<String> aliases : aliasesOfEachHost) {
-                if (aliases.stream().anyMatch(this::isLost)) {
-                    aliases.forEach(name -> lostAliases.add(lower(name)));
-                }
-            }
-        } while (lostAliases.size() > previousSize);
+    /** Adds the other aliases of each host or witness that is lost under one of them. */
+    private void addAliases(List<List<String>> aliasesOfEach) {
+        lostAliases.addAll(aliasesOfEach.stream()
+                .filter(aliases -> aliases.stream().anyMatch(this::isLost))
+                .flatMap(List::stream)
+                .map(SimulatedLoss::lower)
+                .toList());
     }
 
     /** Marks a further node as lost, because the leader could no longer reach it. */
@@ -122,32 +130,47 @@ final class SimulatedLoss {
         return agent.status().map(report -> report.network().interfaces()).orElse(Map.of());
     }
 
-    /** Returns one list of aliases for each agent, Swarm node, manager and witness. */
+    /** Returns one list of aliases for each host, whether it has an agent or is only a node of the Swarm. */
     private static List<List<String>> findAliases(
-            ClusterReport cluster, List<Manager> managers, List<Placements.Node> nodes) {
-        List<Stream<String>> hosts = new ArrayList<>();
-        for (ClusterReport.Agent agent : cluster.agents()) {
-            Optional<String> nodeId =
-                    agent.swarm().flatMap(swarm -> swarm.membership().nodeId());
-            Stream<String> addresses = interfaces(agent).values().stream()
+            Presence presence, List<Manager> managers, List<Placements.Node> nodes) {
+        Map<String, List<String>> byNodeId = new LinkedHashMap<>();
+        nodes.forEach(node -> byNodeId.computeIfAbsent(node.id(), _ -> new ArrayList<>())
+                .addAll(known(node.hostname(), Optional.of(node.id()), node.address())));
+        managers.forEach(manager -> byNodeId.computeIfAbsent(manager.id(), _ -> new ArrayList<>())
+                .addAll(known(manager.hostname(), Optional.of(manager.id()), SwarmForecast.address(manager))));
+
+        List<List<String>> hosts = new ArrayList<>();
+        for (Host host : presence.hosts()) {
+            List<String> aliases = new ArrayList<>(List.of(host.name()));
+            host.agent().address().ifPresent(aliases::add);
+            interfaces(host.agent()).values().stream()
                     .flatMap(List::stream)
-                    .map(address -> address.replaceFirst("/.*", ""));
-            hosts.add(Stream.concat(known(Optional.of(agent.name()), agent.address(), nodeId), addresses));
+                    .forEach(address -> aliases.add(address.replaceFirst("/.*", "")));
+            // A report lists only so many nodes.
+            List<String> ids = new ArrayList<>(
+                    host.nodes().stream().map(SwarmMembership.Node::id).toList());
+            host.agent()
+                    .nodeId()
+                    .filter(id -> presence.findByNodeId(id).isEmpty())
+                    .ifPresent(ids::add);
+            aliases.addAll(ids);
+            ids.forEach(id -> aliases.addAll(byNodeId.getOrDefault(id, List.of())));
+            ids.forEach(byNodeId::remove);
+            hosts.add(aliases);
         }
-        nodes.forEach(node -> hosts.add(known(node.hostname(), Optional.of(node.id()), node.address())));
-        managers.forEach(manager ->
-                hosts.add(known(manager.hostname(), Optional.of(manager.id()), SwarmForecast.address(manager))));
-        witnesses(cluster)
-                .forEach(witness -> hosts.add(Stream.concat(Stream.of(witness.name()), witness.address().stream())));
+        hosts.addAll(byNodeId.values());
+
         Set<String> ambiguous = findAmbiguousAliases(managers, nodes);
         return hosts.stream()
-                .map(host -> host.filter(name -> !ambiguous.contains(name)).toList())
-                .filter(host -> !host.isEmpty())
+                .map(aliases -> aliases.stream()
+                        .filter(name -> !ambiguous.contains(name))
+                        .toList())
+                .filter(aliases -> !aliases.isEmpty())
                 .toList();
     }
 
-    private static Stream<String> known(Optional<String> first, Optional<String> second, Optional<String> third) {
-        return Stream.of(first, second, third).flatMap(Optional::stream);
+    private static List<String> known(Optional<String> first, Optional<String> second, Optional<String> third) {
+        return Stream.of(first, second, third).flatMap(Optional::stream).toList();
     }
 
     /** Returns the values that identify no single host. Newly installed hosts often share a default host name. */

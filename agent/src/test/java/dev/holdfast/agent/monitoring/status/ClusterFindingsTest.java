@@ -103,10 +103,6 @@ class ClusterFindingsTest {
                 argumentSet("single host", cluster(master("a", 100)), NO_FINDINGS),
                 argumentSet("two masters", cluster(master("a", 100), master("b", 90)), "two-masters"),
                 argumentSet(
-                        "two masters with different router ids",
-                        cluster(master("a", 100), withRouterId(52, master("b", 90))),
-                        "two-masters"),
-                argumentSet(
                         "two masters during a failover",
                         cluster(master("a", 100), justTransitioned(master("b", 90))),
                         NO_FINDINGS),
@@ -252,14 +248,12 @@ class ClusterFindingsTest {
     }
 
     private static void addSwarm(ObjectNode agent, String nodeId, String clusterId, String leaderId) {
-        agent.withObject("/status/swarm")
+        ArrayNode managers = agent.withObject("/status/swarm")
                 .put("state", "HAS_LEADER")
                 .put("nodeId", nodeId)
                 .put("clusterId", clusterId)
-                .putArray("managers")
-                .addObject()
-                .put("id", leaderId)
-                .put("leader", true);
+                .putArray("managers");
+        List.of("a", "b").forEach(id -> managers.addObject().put("id", id).put("leader", id.equals(leaderId)));
     }
 
     @Test
@@ -508,24 +502,20 @@ class ClusterFindingsTest {
     }
 
     @Test
-    void reportsSplitBrainOnceWithoutCallingRespondingHostsDown() {
-        // The hosts "1" and "2" each lead the Swarm, and report the other's node ("cube2", "cube1") as down.
-        String host = """
-                {"node": "%1$s", "addresses": ["10.0.0.%1$s"], "problems": [{"code": "node-down", "subject": "cube%2$s"}],
-                 "swarm": {"nodeId": "%1$s", "managers": [{"id": "%1$s", "leader": true}],
-                           "nodes": [{"hostname": "cube%2$s", "address": "10.0.0.%2$s"}]}}""";
-        ClusterReport cluster = Reports.cluster(
-                Reports.parse("{\"agents\": [{\"self\": true, \"status\": %s}, {\"status\": %s}]}"
-                        .formatted(host.formatted(1, 2), host.formatted(2, 1))),
-                NOW);
+    void namesANodeAfterItsAgentAndIgnoresAHostThatPosesAsIt() throws Exception {
+        // The Swarm knows b as "cube2". The worker w claims both b's node ID and b's address.
+        ClusterReport cluster = Reports.cluster(Reports.parse("""
+                {"agents": [
+                  {"address": "this host", "status": {"node": "a", "problems": [{"code": "node-down", "subject": "cube2"}],
+                   "swarm": {"leader": "a", "nodes": [{"id": "n2", "hostname": "cube2", "address": "10.0.0.2", "state": "down"}]}}},
+                  {"address": "10.0.0.9", "status": {"node": "w", "addresses": ["10.0.0.2"], "swarm": {"nodeId": "n2"}}},
+                  {"address": "10.0.0.2", "node": "b", "error": "no answer"}]}"""), NOW);
 
-        assertThat(cluster.problems()).extracting(Finding::key).containsExactly("two-leaders/swarm");
-        assertThat(ClusterStatusText.format(cluster, /* verbose= */ true, Clock.systemUTC()))
-                .contains("\n  also: The Swarm leader receives no heartbeats from 1 [node-down, reported by 2]\n")
-                .doesNotContain("is down");
-        assertThat(cluster.problems().getFirst().effects())
-                .extracting(Finding::subject)
-                .containsExactly("2", "1");
+        assertThat(cluster.findings()).extracting(Finding::key).containsExactly("host-unreachable/b", "node-down/b");
+        assertThat(cluster.hosts())
+                .filteredOn(host -> host.nodeState().isPresent())
+                .extracting(Host::name)
+                .containsExactly("b");
     }
 
     @ParameterizedTest
@@ -533,6 +523,7 @@ class ClusterFindingsTest {
         "SWARM_NO_LEADER, false",
         "SERVICE_DEGRADED, false",
         "NODE_DOWN, false",
+        "CONFIGURATION_REJECTED, false",
         "DOCKER_DOWN, true",
         "INSTANCE_FAULT, true"
     })
@@ -540,7 +531,8 @@ class ClusterFindingsTest {
         var maintenance = new PlannedWork(/* inMaintenance= */ true, /* members= */ List.of(), /* absent= */ Set.of());
         Finding finding = Finding.of(code, "subject");
 
-        assertThat(Triage.of(List.of(finding), maintenance, Optional.empty()).isEmpty())
+        assertThat(Triage.onHost(List.of(finding), maintenance, Optional.empty(), List.of())
+                        .isEmpty())
                 .isEqualTo(hidden);
     }
 

@@ -217,14 +217,4 @@ class HostFindingsTest {
                         /* failingTasks= */ List.of()),
                 /* serviceRouters= */ List.of());
     }
-
-    @Test
-    void reportsInvalidConfigurationDuringMaintenance() {
-        Finding wrongFile = Finding.of(FindingCode.CONFIGURATION_REJECTED, "file");
-        Finding dockerDown = Finding.of(FindingCode.DOCKER_DOWN, "a");
-        PlannedWork maintenance = new PlannedWork(/* inMaintenance= */ true, List.of(), Set.of());
-
-        assertThat(Triage.of(List.of(wrongFile, dockerDown), maintenance, Optional.empty()))
-                .containsExactly(wrongFile);
-    }
 }

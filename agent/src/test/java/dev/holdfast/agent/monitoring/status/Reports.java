@@ -48,6 +48,12 @@ public final class Reports {
 
     /** Adds the missing required fields to the JSON of a {@link SwarmReport}, in place. */
     public static JsonNode withSwarmDefaults(JsonNode swarm) {
+        for (int i = 0; i < swarm.path("managers").size(); i++) {
+            JsonNode manager = swarm.path("managers").get(i);
+            if (!manager.isEmpty()) {
+                addDefaults(manager, "{'id': 'manager" + i + "'}");
+            }
+        }
         return addDefaults(swarm, "{'policy': 'guarded', 'plan': 'nothing-to-do', 'stateVersion': {}}");
     }
 

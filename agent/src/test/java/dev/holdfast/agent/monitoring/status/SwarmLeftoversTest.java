@@ -24,6 +24,7 @@ import dev.holdfast.swarm.core.cluster.Placements;
 import dev.holdfast.swarm.core.cluster.Reachability;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmService;
+import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.cluster.TaskState;
@@ -31,6 +32,7 @@ import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.gate.Gate;
 import dev.holdfast.swarm.core.gate.HeartbeatFactory;
 import dev.holdfast.swarm.core.gate.Round;
+import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.peer.Member;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.World;
@@ -109,6 +111,36 @@ class SwarmLeftoversTest {
         put("n3", "h3", NodeState.DOWN, Availability.DRAIN, true, Map.of());
 
         assertThat(causes()).containsExactly(ONE_MANAGER_LOST);
+    }
+
+    @Test
+    void managerThatFollowsAnotherLeaderIsNotDown() {
+        deploy("db", 1, true, false, "node.hostname==h3");
+        task("db", "n3", RUNNING, RUNNING);
+        run(5);
+        manager("n3", "h3", NodeState.DOWN);
+        tasks.clear();
+        task("db", "", RUNNING, PENDING);
+        run(35);
+        assertThat(causes()).singleElement().asString().contains("node-down/h3", "data-host-unavailable/db");
+
+        Heartbeat own = HeartbeatFactory.create("h3", world);
+        var leadsItself = new Heartbeat.SwarmStatus(
+                Optional.of(SwarmState.HAS_LEADER),
+                /* stateMillis= */ 0,
+                /* nodeId= */ Optional.of("n3"),
+                /* nodeAddress= */ Optional.empty(),
+                own.swarm().clusterId(),
+                /* leaderId= */ Optional.of("n3"),
+                own.stateVersion(),
+                /* lastLogIndex= */ Optional.empty());
+        var peer = KnownPeers.Peer.of(
+                new Heartbeat("h3", /* master= */ false, leadsItself, own.containers(), own.healing(), own.serving()),
+                world.now());
+        world = world.update(new Observation.Tick(
+                world.now(), new KnownPeers(false, 2, List.of(peer), Set.of("h1", "h3"), Map.of())));
+
+        assertThat(findings()).isEmpty();
     }
 
     @Test
@@ -467,7 +499,8 @@ class SwarmLeftoversTest {
                 .filter(finding ->
                         finding.code() != FindingCode.CHECK_PENDING && finding.code() != FindingCode.RECOVERY_BLOCKED)
                 .toList();
-        return RootCauses.group(Triage.of(reported, new PlannedWork(false, members, rebooting), Optional.of(world)));
+        return RootCauses.group(HostFindings.triage(
+                reported, new PlannedWork(false, members, rebooting), Optional.of(world), List.of()));
     }
 
     private Finding find(FindingCode code) {
