@@ -16,6 +16,8 @@
     <holdfast.tests.compiler>-XX:+TieredCompilation</holdfast.tests.compiler>
     <!-- A single test JVM warms up only once, and leaves a core free for other modules. -->
     <holdfast.tests.jvms>1</holdfast.tests.jvms>
+    <!-- This is earlier than the usual package phase, so that "mvn test" has the fixtures too. -->
+    <holdfast.fixtures.phase>process-test-classes</holdfast.fixtures.phase>
   </properties>
 
   <dependencies>
@@ -68,4 +70,45 @@
       <scope>test</scope>
     </dependency>
   </dependencies>
+
+  <build>
+    <plugins>
+      <!-- The agent's tests of the findings build their Swarms with this module's test fixtures. -->
+      <plugin>
+        <artifactId>maven-jar-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>fixtures</id>
+            <phase>${holdfast.fixtures.phase}</phase>
+            <goals>
+              <goal>test-jar</goal>
+            </goals>
+            <configuration>
+              <includes>
+                <include>**/*.class</include>
+              </includes>
+              <archive>
+                <addMavenDescriptor>false</addMavenDescriptor>
+              </archive>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
+  </build>
+
+  <profiles>
+    <!-- ./dev test runs tests that are already compiled, so its Maven processes stop after the compile phase. -->
+    <profile>
+      <id>already-compiled</id>
+      <activation>
+        <property>
+          <name>maven.main.skip</name>
+        </property>
+      </activation>
+      <properties>
+        <holdfast.fixtures.phase>compile</holdfast.fixtures.phase>
+      </properties>
+    </profile>
+  </profiles>
 </project>

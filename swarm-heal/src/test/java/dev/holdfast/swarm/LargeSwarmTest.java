@@ -4,9 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
-import dev.holdfast.agent.findings.Finding;
-import dev.holdfast.agent.findings.FindingCode;
-import dev.holdfast.agent.findings.swarm.ServiceFindings;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.data.Outage;
 import dev.holdfast.swarm.core.reason.Reason;
@@ -151,9 +148,7 @@ class LargeSwarmTest {
 
         serveSwarm(services, tasks);
         World world = fixture.runSeconds(16).reconciler.world();
-        assertThat(ServiceFindings.of(world, "m1"))
-                .extracting(Finding::code)
-                .containsExactly(FindingCode.SWARM_TOO_LARGE);
+        assertThat(world.isSwarmTooLarge()).isTrue();
 
         fixture.loseLeader().runSeconds(60);
         assertThat(fixture.reconciler.currentRound().plan(Rules.FORCE).reason()).isEqualTo(Reason.SWARM_TOO_LARGE);

@@ -2,9 +2,6 @@ package dev.holdfast.swarm.loop;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.agent.findings.Finding;
-import dev.holdfast.agent.findings.FindingCode;
-import dev.holdfast.agent.findings.swarm.QuarantineFindings;
 import dev.holdfast.swarm.InMemoryStateDirectory;
 import dev.holdfast.swarm.SwarmFixtures;
 import dev.holdfast.swarm.core.cluster.ApiReply;
@@ -12,6 +9,7 @@ import dev.holdfast.swarm.core.cluster.PortOutcome;
 import dev.holdfast.swarm.core.force.HealBlockers;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.quarantine.Quarantine;
+import dev.holdfast.swarm.core.quarantine.Situation;
 import dev.holdfast.swarm.core.reason.Reason;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -25,7 +23,6 @@ import org.junit.jupiter.api.Test;
 
 /** Tests how the reconciler stores and enforces a quarantine. The two other managers are at 10.0.0.2 and 10.0.0.3. */
 class QuarantineKeeperTest {
-
     private static final Set<String> LOST = Set.of("10.0.0.2", "10.0.0.3");
 
     private final InMemoryStateDirectory files = new InMemoryStateDirectory();
@@ -83,16 +80,21 @@ class QuarantineKeeperTest {
     }
 
     @Test
-    void keepsBlockAndAlertsIfRecordIsUnreadable() throws IOException {
+    void keepsBlockIfRecordIsUnreadable() throws IOException {
         force();
         files.replace(QuarantineFiles.RECORD, "{".getBytes(StandardCharsets.UTF_8));
         fixture.swarmPorts = PortOutcome.REFUSED;
         fixture.restart().runSeconds(300).restart().runSeconds(5);
 
         assertThat(blocked).isEqualTo(LOST);
-        assertThat(QuarantineFindings.of(fixture.reconciler.world()))
-                .extracting(Finding::code)
-                .containsExactly(FindingCode.QUARANTINE_STUCK);
+        assertThat(fixture.reconciler
+                        .world()
+                        .transientState()
+                        .quarantine()
+                        .state()
+                        .situation()
+                        .kind())
+                .isEqualTo(Situation.Kind.RECORD_LOST);
     }
 
     @Test

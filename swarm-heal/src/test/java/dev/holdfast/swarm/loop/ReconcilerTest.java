@@ -5,9 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
-import dev.holdfast.agent.findings.Finding;
-import dev.holdfast.agent.findings.FindingCode;
-import dev.holdfast.agent.findings.swarm.Findings;
 import dev.holdfast.swarm.InMemoryStateDirectory;
 import dev.holdfast.swarm.SwarmFixtures;
 import dev.holdfast.swarm.SwarmHealer;
@@ -648,7 +645,7 @@ class ReconcilerTest {
     /** Each case injects a null that makes one part of the loop throw. */
     @ParameterizedTest
     @EnumSource
-    void recoversAndReportsFindingsDespiteExceptionInOnePart(FailingPart part) {
+    void recoversDespiteExceptionInOnePart(FailingPart part) {
         List<String> errors = new ArrayList<>();
         fixture.onError = errors::add;
         switch (part) {
@@ -665,9 +662,6 @@ class ReconcilerTest {
                 whenDockerReceivesForce(() -> fixture.reconciler.submit(new Observation.ActionRecorded(null)));
         }
         fixture.runSeconds(40).loseLeader().runSeconds(10);
-        assertThat(Findings.of(fixture.reconciler.currentRound(), "a"))
-                .extracting(Finding::code)
-                .contains(FindingCode.SWARM_NO_LEADER);
         assertThat(fixture.runSeconds(30).forceResults()).containsExactly(Result.SUCCESS);
         assertThat(errors).isNotEmpty();
     }

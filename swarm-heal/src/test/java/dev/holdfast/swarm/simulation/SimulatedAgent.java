@@ -1,8 +1,5 @@
 package dev.holdfast.swarm.simulation;
 
-import dev.holdfast.agent.findings.Finding;
-import dev.holdfast.agent.findings.FindingCode;
-import dev.holdfast.agent.findings.swarm.QuarantineFindings;
 import dev.holdfast.swarm.SwarmFixtures;
 import dev.holdfast.swarm.api.Peers;
 import dev.holdfast.swarm.core.cluster.Endpoint;
@@ -22,12 +19,12 @@ import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.quarantine.QuarantineState;
-import dev.holdfast.swarm.core.quarantine.Situation;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.rules.ForceNewClusterRule;
 import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.Observation;
+import dev.holdfast.swarm.core.world.QuarantineOutlook;
 import dev.holdfast.swarm.core.world.Rule;
 import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.core.world.actions.ActionHistory;
@@ -290,15 +287,16 @@ final class SimulatedAgent implements AgentUnderTest, Peers, ManagerProbe, HealL
         if (latestRound == null) {
             return Optional.empty();
         }
-        Situation situation =
-                latestRound.world().transientState().quarantine().state().situation();
-        return QuarantineFindings.of(latestRound.world()).stream()
-                .filter(Finding::isProblem)
-                .findFirst()
-                .map(finding -> Stream.concat(
-                                Stream.of(host.name),
-                                situation.hosts().stream().filter(_ -> finding.code() == FindingCode.SWARM_DIVERGED))
-                        .toList());
+        World world = latestRound.world();
+        List<String> otherSide =
+                world.transientState().quarantine().state().situation().hosts();
+        return switch (QuarantineOutlook.of(world)) {
+            case NO_QUARANTINE, ENDS_BY_ITSELF -> Optional.empty();
+            case STUCK -> Optional.of(List.of(host.name));
+            case DIVERGED ->
+                Optional.of(
+                        Stream.concat(Stream.of(host.name), otherSide.stream()).toList());
+        };
     }
 
     @Override

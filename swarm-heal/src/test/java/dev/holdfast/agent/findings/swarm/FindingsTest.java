@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.agent.findings.Finding;
 import dev.holdfast.agent.findings.FindingCode;
+import dev.holdfast.swarm.InMemoryStateDirectory;
 import dev.holdfast.swarm.core.NodeBuilder;
 import dev.holdfast.swarm.core.WorldBuilder;
 import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import dev.holdfast.swarm.core.cluster.DaemonInfo;
 import dev.holdfast.swarm.core.cluster.NodeState;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
@@ -14,6 +16,7 @@ import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.gate.Gate;
 import dev.holdfast.swarm.core.gate.Round;
+import dev.holdfast.swarm.core.peer.AddressReport;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.quarantine.Baseline;
 import dev.holdfast.swarm.core.quarantine.Quarantine;
@@ -23,8 +26,11 @@ import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.QuarantineTracking;
+import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.core.world.queries.Query;
+import dev.holdfast.swarm.loop.ReconcilerFixture;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -74,13 +80,8 @@ class FindingsTest {
                 List.of("secret api_key", "secret db_password", "service secret"),
                 List.of(),
                 Optional.empty());
-        QuarantineState state =
-                new QuarantineState(Quarantine.NONE, Map.of(), Optional.empty(), situation, Optional.empty());
-        WorldBuilder builder = new WorldBuilder()
-                .apply(new Observation.QuarantineChanged(
-                        new QuarantineTracking(state, Baseline.UNKNOWN, Quarantine.NONE, Optional.empty())));
 
-        Finding finding = QuarantineFindings.of(builder.world()).getFirst();
+        Finding finding = QuarantineFindings.of(worldIn(situation)).getFirst();
 
         assertThat(finding.text()).contains("differ in service secret and 2 secrets.");
         assertThat(finding.toString()).doesNotContain("api_key", "db_password");
@@ -114,5 +115,65 @@ class FindingsTest {
                 .runRound();
 
         assertThat(Findings.of(round, HOST)).extracting(Finding::title).contains("Docker on a would not start again");
+    }
+
+    @Test
+    void reportsQuarantineWhoseRecordIsUnreadable() {
+        Situation situation =
+                new Situation(Situation.Kind.RECORD_LOST, List.of("10.0.0.2"), List.of(), List.of(), Optional.empty());
+
+        assertThat(QuarantineFindings.of(worldIn(situation)))
+                .extracting(Finding::code)
+                .containsExactly(FindingCode.QUARANTINE_STUCK);
+    }
+
+    @Test
+    void reportsOnlyTheSizeOfASwarmThatIsTooLarge() {
+        WorldBuilder builder = new WorldBuilder()
+                .withLeader(NodeBuilder.leader(1))
+                .stub(new Query.ListServices(), new ApiReply.Failed<>(ConnectionFault.SWARM_TOO_LARGE, "too large"));
+
+        assertThat(ServiceFindings.of(builder.world(), HOST))
+                .extracting(Finding::code)
+                .containsExactly(FindingCode.SWARM_TOO_LARGE);
+    }
+
+    enum FailingPart {
+        RULE,
+        ADDRESS_POLICY,
+        WORLD_UPDATE
+    }
+
+    /** Each case injects a null that makes one part of the loop throw. */
+    @ParameterizedTest
+    @EnumSource
+    void reportsFindingsDespiteExceptionInOnePart(FailingPart part) {
+        ReconcilerFixture fixture = new ReconcilerFixture(new InMemoryStateDirectory());
+        fixture.onError = _ -> {};
+        switch (part) {
+            case RULE -> fixture.stubs.put("listDownLinks", _ -> Collections.singletonMap(1, null));
+            case ADDRESS_POLICY ->
+                fixture.reconciler.submit(new Observation.RoutersChanged(
+                        "a",
+                        List.of(new AddressReport.Router(
+                                null,
+                                AddressReport.Kind.CONFIGURED,
+                                AddressReport.ElectionRole.HOLDER,
+                                Optional.empty()))));
+            case WORLD_UPDATE -> fixture.reconciler.submit(new Observation.ActionRecorded(null));
+        }
+        fixture.runSeconds(40).loseLeader().runSeconds(10);
+        assertThat(Findings.of(fixture.reconciler.currentRound(), "a"))
+                .extracting(Finding::code)
+                .contains(FindingCode.SWARM_NO_LEADER);
+    }
+
+    private static World worldIn(Situation situation) {
+        QuarantineState state =
+                new QuarantineState(Quarantine.NONE, Map.of(), Optional.empty(), situation, Optional.empty());
+        return new WorldBuilder()
+                .apply(new Observation.QuarantineChanged(
+                        new QuarantineTracking(state, Baseline.UNKNOWN, Quarantine.NONE, Optional.empty())))
+                .world();
     }
 }

@@ -1,7 +1,5 @@
 package dev.holdfast.swarm.core.data;
 
-import dev.holdfast.agent.findings.FindingCode;
-import dev.holdfast.agent.findings.swarm.DataFindings;
 import dev.holdfast.swarm.core.ForceFixtures;
 import dev.holdfast.swarm.core.NodeBuilder;
 import dev.holdfast.swarm.core.ServiceBuilder;
@@ -52,45 +50,45 @@ import org.jspecify.annotations.Nullable;
  * {@code runsOn("m2").poll().runsOn("m3").poll()} is a service that moves. {@link #loseLeader} and the reports
  * of other agents reach the agent at once.
  */
-final class DataFixture {
+public final class DataFixture {
     /** The version of a changed node entry, which must exceed the version of the initial entries. */
     private static final long CHANGED_VERSION = 11;
 
     /** Holds the agent's knowledge and its clock. */
-    final WorldBuilder builder;
+    public final WorldBuilder builder;
 
-    final List<SwarmNode> nodes =
+    public final List<SwarmNode> nodes =
             new ArrayList<>(List.of(NodeBuilder.leader(1), NodeBuilder.manager(2), NodeBuilder.manager(3)));
 
     /** The names of further stateful services, each with one replica on host2. */
-    final List<String> otherServices = new ArrayList<>();
+    public final List<String> otherServices = new ArrayList<>();
 
     // The remaining fields describe db.
-    final Map<String, String> labels = new HashMap<>();
-    final List<String> constraints = new ArrayList<>();
-    final List<SwarmTask> tasks = new ArrayList<>();
-    final List<SwarmService.PublishedPort> ports = new ArrayList<>();
-    String serviceId = "db";
-    int replicas = 1;
-    boolean localVolume = true;
-    boolean sharedStorage;
-    boolean unnamedVolume;
+    public final Map<String, String> labels = new HashMap<>();
+    public final List<String> constraints = new ArrayList<>();
+    public final List<SwarmTask> tasks = new ArrayList<>();
+    public final List<SwarmService.PublishedPort> ports = new ArrayList<>();
+    public String serviceId = "db";
+    public int replicas = 1;
+    public boolean localVolume = true;
+    public boolean sharedStorage;
+    public boolean unnamedVolume;
     /** Whether each node may run at most one replica. */
-    boolean onePerNode;
+    public boolean onePerNode;
     /** Whether the restart policy is "none", so that Swarm does not replace an ended task. */
     boolean oneShot;
     /** Whether the restart delay is that of a periodic job. */
     boolean periodic;
     /** Whether a rolling update is unfinished. */
-    boolean updating;
+    public boolean updating;
 
-    DataFixture() {
+    public DataFixture() {
         builder = new WorldBuilder();
         runsOn("m3");
     }
 
     /** Replaces all tasks of db with one running task on each of the given nodes. */
-    DataFixture runsOn(String... nodeIds) {
+    public DataFixture runsOn(String... nodeIds) {
         tasks.clear();
         for (String nodeId : nodeIds) {
             int slot = tasks.size() + 1;
@@ -99,13 +97,13 @@ final class DataFixture {
         return this;
     }
 
-    DataFixture removeTasks() {
+    public DataFixture removeTasks() {
         tasks.clear();
         return this;
     }
 
     /** Adds a task of db's first replica that is newer than all existing tasks. */
-    DataFixture addTask(String nodeId, TaskState desired, TaskState state) {
+    public DataFixture addTask(String nodeId, TaskState desired, TaskState state) {
         return addTaskInSlot(1, nodeId, desired, state);
     }
 
@@ -122,31 +120,31 @@ final class DataFixture {
     }
 
     /** Replaces the host's node entry with a ready worker. */
-    DataFixture replaceWithWorker(int hostNumber, String nodeId, String name) {
+    public DataFixture replaceWithWorker(int hostNumber, String nodeId, String name) {
         return replaceNode(hostNumber, node -> node.id(nodeId).hostname(name));
     }
 
     /** Makes the host a ready node that has the manager role but is not a Raft member. */
-    DataFixture managerOutsideRaft(int hostNumber) {
+    public DataFixture managerOutsideRaft(int hostNumber) {
         return replaceNode(hostNumber, node -> node.role(NodeRole.MANAGER));
     }
 
     /** Replaces the host's node entry. The builder starts with a ready worker. */
-    DataFixture replaceNode(int hostNumber, UnaryOperator<NodeBuilder> customizer) {
+    public DataFixture replaceNode(int hostNumber, UnaryOperator<NodeBuilder> customizer) {
         NodeBuilder node = new NodeBuilder(hostNumber).version(CHANGED_VERSION);
         nodes.set(hostNumber - 1, customizer.apply(node).build());
         return this;
     }
 
-    SwarmNode node(int hostNumber) {
+    public SwarmNode node(int hostNumber) {
         return nodes.get(hostNumber - 1);
     }
 
-    DataFixture nodeDown(int hostNumber) {
+    public DataFixture nodeDown(int hostNumber) {
         return replaceNode(hostNumber, node -> node.role(NodeRole.MANAGER).state(NodeState.DOWN));
     }
 
-    DataFixture setAvailability(int hostNumber, Availability availability) {
+    public DataFixture setAvailability(int hostNumber, Availability availability) {
         boolean isLeader = hostNumber == 1;
         return replaceNode(
                 hostNumber,
@@ -154,7 +152,7 @@ final class DataFixture {
     }
 
     /** Lets the agent poll the current nodes, services, tasks and containers while the Swarm has a leader. */
-    DataFixture poll() {
+    public DataFixture poll() {
         SwarmService web = new ServiceBuilder("web").replicas(2).build();
         List<SwarmTask> allTasks = new ArrayList<>(tasks);
         allTasks.add(new TaskBuilder("w1", "web").nodeId("m1").slot(1).build());
@@ -212,7 +210,7 @@ final class DataFixture {
     }
 
     /** Loses the leader and all other nodes. Also restarts the agent, so that only its persistent state remains. */
-    DataFixture loseLeader() {
+    public DataFixture loseLeader() {
         var containers = builder.world().result(new Query.ListTaskContainers()).orElseThrow();
         builder.restartAgent().withDocker(SwarmState.NO_LEADER).stub(new Query.ListTaskContainers(), containers);
         builder.stub(new Query.FindReachableNodes(), Set.of());
@@ -264,7 +262,7 @@ final class DataFixture {
     }
 
     /** Receives a report that a standalone container on the host has mounted the volume. */
-    DataFixture agentReportsStandaloneContainer(int hostNumber, String volume) {
+    public DataFixture agentReportsStandaloneContainer(int hostNumber, String volume) {
         var containers = new Heartbeat.Containers(
                 /* runningServices= */ Optional.empty(),
                 Optional.of(Map.of()),
@@ -291,7 +289,7 @@ final class DataFixture {
     }
 
     /** Receives a report of where the host stores the data of db. */
-    DataFixture agentReportsData(int hostNumber, DataLocation location) {
+    public DataFixture agentReportsData(int hostNumber, DataLocation location) {
         var containers = new Heartbeat.Containers(
                 /* runningServices= */ Optional.empty(),
                 Optional.of(Map.of("db", location)),
@@ -321,7 +319,7 @@ final class DataFixture {
     }
 
     /** Records that host1 has forced a new cluster, which leaves the other two nodes down. */
-    DataFixture force(Result result) {
+    public DataFixture force(Result result) {
         Duration timeUntilForce = Duration.ofSeconds(40);
         builder.advanceClock(timeUntilForce);
         Set<String> lostNodes = Set.of("m2", "m3");
@@ -331,14 +329,14 @@ final class DataFixture {
     }
 
     /** Adds Holdfast's pin to db: a placement constraint, and the label that marks the constraint as temporary. */
-    DataFixture pinnedTo(String host) {
+    public DataFixture pinnedTo(String host) {
         labels.put(SwarmService.PIN_LABEL, host);
         constraints.add("node.hostname==" + host);
         return this;
     }
 
     /** Executes the pin that the pin rule currently proposes. */
-    DataFixture applyPin() {
+    public DataFixture applyPin() {
         Plan.Act act = (Plan.Act) builder.plan(Rules.PIN);
         builder.recordAction(act, Result.SUCCESS);
         Operation.Pin pin = (Operation.Pin) act.operation();
@@ -346,13 +344,13 @@ final class DataFixture {
     }
 
     /** Simulates {@code docker stack deploy}, which removes the pin. */
-    DataFixture redeploy() {
+    public DataFixture redeploy() {
         labels.clear();
         constraints.clear();
         return this;
     }
 
-    DataFixture advanceSeconds(int seconds) {
+    public DataFixture advanceSeconds(int seconds) {
         builder.runSeconds(seconds);
         return this;
     }
@@ -360,7 +358,7 @@ final class DataFixture {
     /**
      * Describes the rule's current plan, for example "pin db on host3". The text is empty if there is nothing to do.
      */
-    String describePlan(Rules rule) {
+    public String describePlan(Rules rule) {
         return describe(builder.plan(rule));
     }
 
@@ -371,7 +369,7 @@ final class DataFixture {
     }
 
     /** Polls, and returns db as {@code holdfast pin} sees it. */
-    PinCandidate pinCandidate() {
+    public PinCandidate pinCandidate() {
         var details = new PinCandidate.Details(Optional.empty(), List.of(), /* startFirst= */ false);
         return PinCandidate.of(
                 dbService(), details, poll().builder.world().persistentState().taskMap());
@@ -381,11 +379,14 @@ final class DataFixture {
         return Outage.of(builder.world(), builder.world().now());
     }
 
-    /** Returns the concatenated texts and remedies of the current findings with the given code. */
-    String findingText(FindingCode code) {
-        return DataFindings.of(builder.world()).stream()
-                .filter(finding -> finding.code() == code)
-                .map(finding -> finding.text() + "\n" + String.join("\n", finding.remedy()))
-                .collect(Collectors.joining());
+    /** Forces a new cluster and pins db, whose task then stays pending because host3 is down. */
+    public DataFixture forceAndPinToLostHost() {
+        return loseLeader()
+                .force(Result.SUCCESS)
+                .poll()
+                .applyPin()
+                .removeTasks()
+                .addTask(/* nodeId= */ null, /* desired= */ TaskState.RUNNING, /* state= */ TaskState.PENDING)
+                .poll();
     }
 }

@@ -2,8 +2,6 @@ package dev.holdfast.swarm.core.data;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.agent.findings.FindingCode;
-import dev.holdfast.agent.findings.swarm.DataFindings;
 import dev.holdfast.swarm.core.NodeBuilder;
 import dev.holdfast.swarm.core.ServiceBuilder;
 import dev.holdfast.swarm.core.WorldBuilder;
@@ -27,7 +25,6 @@ import dev.holdfast.swarm.core.world.queries.Query;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -183,7 +180,7 @@ class DataSafetyTest {
         swarm.localVolume = false;
         swarm.unnamedVolume = true;
         swarm.runsOn("m1").poll();
-        assertNoWarningAndNoPinsNeeded();
+        assertNoPinsNeeded();
     }
 
     @ParameterizedTest
@@ -195,7 +192,7 @@ class DataSafetyTest {
             """)
     void ignoresServiceThatNeverRanOrHasCompleted(TaskState desired, TaskState state) {
         swarm.removeTasks().addTask("m3", desired, state).poll();
-        assertNoWarningAndNoPinsNeeded();
+        assertNoPinsNeeded();
     }
 
     @Test
@@ -203,7 +200,7 @@ class DataSafetyTest {
         swarm.replicas = 3;
         swarm.onePerNode = true;
         swarm.runsOn("m1", "m2", "m3").poll();
-        assertNoWarningAndNoPinsNeeded();
+        assertNoPinsNeeded();
     }
 
     @Test
@@ -215,28 +212,11 @@ class DataSafetyTest {
     }
 
     @Test
-    void warnsOfBlockedRecoveryHoweverManyServicesAreUnpinned() {
-        IntStream.range(0, 30).forEach(number -> swarm.otherServices.add("app" + number));
-        swarm.replicas = 2;
-        swarm.runsOn("m1", "m3").poll();
-        assertThat(swarm.findingText(FindingCode.SERVICE_NOT_PINNED))
-                .contains("A recovery could not protect db, so Holdfast may not recover a lost quorum automatically.");
-    }
-
-    @Test
-    void doesNotWarnIfAllOtherNodesAreDrained() {
-        swarm.setAvailability(/* hostNumber= */ 1, Availability.DRAIN)
-                .setAvailability(/* hostNumber= */ 2, Availability.DRAIN)
-                .poll();
-        assertThat(swarm.findingText(FindingCode.SERVICE_NOT_PINNED)).isEmpty();
-    }
-
-    @Test
     void ignoresServiceOnSharedStorage() {
         swarm.localVolume = false;
         swarm.sharedStorage = true;
         swarm.poll().runsOn("m2").poll();
-        assertNoWarningAndNoPinsNeeded();
+        assertNoPinsNeeded();
     }
 
     /**
@@ -293,27 +273,6 @@ class DataSafetyTest {
                 .poll()
                 .loseLeader();
         assertThat(pinsAfterForce()).isEqualTo("db on host3");
-    }
-
-    @Test
-    void reportsReplicaThatMovedToHostOfAnotherReplica() {
-        swarm.replicas = 3;
-        swarm.runsOn("m1", "m2", "m3")
-                .poll()
-                .nodeDown(3)
-                .runsOn("m1", "m2", "m1")
-                .poll();
-        assertThat(swarm.findingText(FindingCode.DATA_LEFT_BEHIND))
-                .contains("A replica of db", "old volume is on host3");
-    }
-
-    @Test
-    void doesNotReportDataLeftBehindAfterScalingDown() {
-        swarm.replicas = 3;
-        swarm.runsOn("m1", "m2", "m3").poll();
-        swarm.replicas = 2;
-        swarm.poll().runsOn("m1", "m2").poll();
-        assertThat(swarm.findingText(FindingCode.DATA_LEFT_BEHIND)).isEmpty();
     }
 
     @Test
@@ -451,9 +410,7 @@ class DataSafetyTest {
         return Operation.ServicePin.describe(DataSafety.pinsForForce(swarm.builder.world()));
     }
 
-    private void assertNoWarningAndNoPinsNeeded() {
-        assertThat(DataFindings.of(swarm.builder.world())).isEmpty();
-
+    private void assertNoPinsNeeded() {
         swarm.loseLeaderButReach("m2");
         assertForceAllowedWithoutPins();
     }

@@ -2,7 +2,6 @@ package dev.holdfast.swarm.core.data;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.agent.findings.FindingCode;
 import dev.holdfast.swarm.core.NodeBuilder;
 import dev.holdfast.swarm.core.WorldBuilder;
 import dev.holdfast.swarm.core.cluster.Availability;
@@ -17,10 +16,8 @@ import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.queries.Query;
 import java.time.Duration;
-import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -30,39 +27,11 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Tests that a stateful service waits for its host while the Swarm keeps its quorum. In the {@link DataFixture}, the
  * agent runs on the leader host1, and the service db has its volume on host3. An empty plan means that there is none.
  */
-class LostHostPinsTest {
+class LostHostPinsTest extends LostHostFixture {
     private static final String PIN = "pin db on host3";
-    private static final Duration LONG = Duration.ofHours(1);
-
-    private final DataFixture swarm = new DataFixture();
-    private final Set<String> openGossipPorts = new HashSet<>(Set.of("10.0.0.2", "10.0.0.3"));
-
-    @BeforeEach
-    void startHealthySwarm() {
-        swarm.builder.addSensor(query ->
-                query instanceof Query.ProbeGossipPort(String address) ? openGossipPorts.contains(address) : null);
-        swarm.managerReports(2, SwarmState.HAS_LEADER, LONG, Optional.of(Set.of()))
-                .managerReports(3, SwarmState.HAS_LEADER, LONG, Optional.of(Set.of("db")))
-                .poll()
-                .advanceSeconds(40);
-    }
 
     private String plan() {
         return swarm.describePlan(Rules.PIN);
-    }
-
-    /** Makes Swarm give up the task on host3, and create its replacement on the given node. */
-    private DataFixture replaceTask(String nodeId, TaskState state) {
-        return swarm.removeTasks()
-                .addTask("m3", TaskState.SHUTDOWN, TaskState.FAILED)
-                .addTask(nodeId, state == TaskState.READY ? state : TaskState.RUNNING, state);
-    }
-
-    private DataFixture loseHost3() {
-        swarm.builder.stopReports("a3");
-        openGossipPorts.remove("10.0.0.3");
-        swarm.nodeDown(3);
-        return replaceTask(/* nodeId= */ null, TaskState.PENDING).poll();
     }
 
     @ParameterizedTest
@@ -200,8 +169,6 @@ class LostHostPinsTest {
         swarm.ports.add(new SwarmService.PublishedPort("tcp", port, /* ingress= */ true));
         loseHost3();
         assertThat(plan()).isEqualTo(expectedPlan);
-        assertThat(swarm.findingText(FindingCode.SERVICE_NOT_PINNED).contains("if its host fails or reboots"))
-                .isEqualTo(expectedPlan.isEmpty());
     }
 
     @Test
@@ -231,17 +198,8 @@ class LostHostPinsTest {
             permanent, 443,  exclude,              ''
             """)
     void restoresPinThatADeployRemovesWhileTheHostIsAway(String pin, int port, String choice, String expectedPlan) {
-        swarm.ports.add(new SwarmService.PublishedPort("tcp", port, /* ingress= */ true));
-        if (pin.equals("temporary")) {
-            swarm.pinnedTo("host3");
-        } else {
-            swarm.constraints.add("node.hostname==host3");
-            swarm.labels.put(SwarmService.UNSAVED_LABEL, "node.hostname==host3");
-        }
-        loseHost3().advanceSeconds(5).builder.restartAgent();
-        swarm.poll().advanceSeconds(5);
+        loseHost3OfPinnedService(pin, port);
         assertThat(plan()).isEmpty();
-        assertThat(swarm.findingText(FindingCode.DATA_HOST_UNAVAILABLE)).contains("Do not run docker stack deploy");
 
         swarm.redeploy();
         switch (choice) {
@@ -281,7 +239,6 @@ class LostHostPinsTest {
         loseHost3().applyPin().advanceSeconds(60).redeploy().poll();
         replaceTask("m2", TaskState.RUNNING).poll().advanceSeconds(seconds);
         assertThat(plan()).isEqualTo(expectedPlan);
-        assertThat(swarm.findingText(FindingCode.DATA_LEFT_BEHIND)).contains("moved to host2");
     }
 
     /** The task's timestamp is new in both cases, but this agent cannot tell how long the service has been running. */

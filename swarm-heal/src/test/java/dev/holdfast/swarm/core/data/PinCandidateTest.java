@@ -2,18 +2,13 @@ package dev.holdfast.swarm.core.data;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.agent.findings.Finding;
-import dev.holdfast.agent.findings.FindingCode;
-import dev.holdfast.agent.findings.swarm.DataFindings;
 import dev.holdfast.swarm.core.ServiceBuilder;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.data.PinCandidate.Status;
-import dev.holdfast.swarm.core.rules.Rules;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -78,21 +73,5 @@ class PinCandidateTest {
         assertThat(swarm.pinCandidate())
                 .extracting(PinCandidate::status, PinCandidate::pin)
                 .containsExactly(status, pin);
-    }
-
-    @Test
-    void remindsOfStackFileUntilNextDeployment() {
-        swarm.constraints.add(ON_HOST3);
-        swarm.labels.put(SwarmService.UNSAVED_LABEL, ON_HOST3);
-        assertThat(swarm.pinCandidate().status()).isEqualTo(Status.NOT_IN_STACK_FILE);
-        assertThat(DataFindings.of(swarm.builder.world())).noneMatch(Finding::isProblem);
-        assertThat(swarm.findingText(FindingCode.PIN_NOT_IN_STACK_FILE)).isEqualTo("""
-                Some pins are not in your stack files yet. The next deploy removes them from: db.
-                sudo holdfast pin   # prints the constraints to add""");
-        assertThat(swarm.advanceSeconds(3600).describePlan(Rules.UNPIN)).isEmpty();
-
-        assertThat(DataFindings.of(swarm.redeploy().poll().builder.world()))
-                .extracting(Finding::code)
-                .containsExactly(FindingCode.SERVICE_NOT_PINNED);
     }
 }

@@ -2,18 +2,13 @@ package dev.holdfast.swarm.core.data;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.agent.findings.FindingCode;
-import dev.holdfast.agent.findings.swarm.DataFindings;
 import dev.holdfast.swarm.core.NodeBuilder;
 import dev.holdfast.swarm.core.WorldBuilder;
 import dev.holdfast.swarm.core.cluster.ApiReply;
-import dev.holdfast.swarm.core.cluster.Availability;
 import dev.holdfast.swarm.core.cluster.NodeRole;
 import dev.holdfast.swarm.core.cluster.NodeState;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
-import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.TaskState;
-import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.plan.Plan;
@@ -22,7 +17,6 @@ import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.queries.Query;
 import java.time.Duration;
-import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -30,12 +24,12 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests the life cycle of a pin, the temporary placement constraint that keeps a service on the host with its data
- * after a forced recovery, and the related findings. In the {@link DataFixture}, the agent runs on host1 (node m1), and
- * the service db has its volume on host3 (node m3).
+ * after a forced recovery. In the {@link DataFixture}, the agent runs on host1 (node m1), and the service db has its
+ * volume on host3 (node m3).
  *
  * <p>A chain of calls is a sequence of events among three managers. Each {@code poll()} shows the agent the Swarm as
  * it is at that point. {@code loseLeader()} loses both other nodes. Each test starts after a first poll. An empty plan
- * or finding text means that there is none.
+ * means that there is none.
  */
 class PinsTest {
     /** How long the agent keeps its own pin after the pin is no longer needed. */
@@ -47,50 +41,19 @@ class PinsTest {
 
     private static final int BEYOND_ALL_TIMEOUTS_SECONDS = 900;
 
-    /** A pin is a service update, so it replaces the spec that a rollback would restore. */
-    private static final String ROLLBACK_WARNING = "the version that docker service rollback would restore";
-
     private final DataFixture swarm = new DataFixture().poll();
 
-    /** Forces a new cluster and pins db, whose task then stays pending because host3 is down. */
-    private DataFixture forceAndPinToLostHost() {
-        return swarm.loseLeader()
-                .force(Result.SUCCESS)
-                .poll()
-                .applyPin()
-                .removeTasks()
-                .addTask(/* nodeId= */ null, /* desired= */ TaskState.RUNNING, /* state= */ TaskState.PENDING)
-                .poll();
-    }
-
     @Test
-    void warnsButDoesNotPinInHealthySwarm() {
+    void doesNotPinInHealthySwarm() {
         assertThat(swarm.describePlan(Rules.PIN)).isEmpty();
-        assertThat(swarm.findingText(FindingCode.SERVICE_NOT_PINNED)).isEqualTo("""
-                db is not permanently pinned to the host with its data. After a crash, an update or a drain, Swarm may start db on a host that does not have its data.
-                sudo holdfast pin --all""");
     }
 
     @Test
-    void acceptsAndNeverRemovesUsersOwnConstraint() {
+    void neverRemovesUsersOwnConstraint() {
         swarm.constraints.add("node.hostname == host3");
-        assertThat(DataFindings.of(swarm.poll().builder.world())).isEmpty();
 
-        swarm.advanceSeconds(BEYOND_ALL_TIMEOUTS_SECONDS);
+        swarm.poll().advanceSeconds(BEYOND_ALL_TIMEOUTS_SECONDS);
         assertThat(swarm.describePlan(Rules.UNPIN)).isEmpty();
-    }
-
-    @Test
-    void reportsWaitingOnlyOnceDataHostIsMarkedDown() {
-        swarm.constraints.add("node.hostname == host3");
-        swarm.poll();
-
-        swarm.replaceNode(3, node -> node.state(NodeState.UNKNOWN)).poll();
-        assertThat(swarm.findingText(FindingCode.DATA_HOST_UNAVAILABLE)).isEmpty();
-
-        swarm.nodeDown(3).poll();
-        assertThat(swarm.findingText(FindingCode.DATA_HOST_UNAVAILABLE))
-                .contains("--constraint-rm 'node.hostname == host3'");
     }
 
     /** Even a failed forced recovery may have stopped tasks. Only a canceled one never reached Docker. */
@@ -117,7 +80,6 @@ class PinsTest {
         swarm.builder.advanceClock(Duration.ofSeconds(secondsSinceForce)).restartAgent();
         swarm.runsOn("m1").poll();
         assertThat(swarm.describePlan(Rules.PIN)).isEqualTo("pin db on host1");
-        assertThat(swarm.findingText(FindingCode.DATA_LEFT_BEHIND)).contains("old volume is on host3");
     }
 
     /**
@@ -135,38 +97,6 @@ class PinsTest {
     }
 
     @Test
-    void advisesActivatingDrainedDataHost() {
-        swarm.poll()
-                .advanceSeconds(1)
-                .setAvailability(/* hostNumber= */ 3, Availability.DRAIN)
-                .runsOn("m2")
-                .poll();
-        assertThat(swarm.findingText(FindingCode.DATA_LEFT_BEHIND))
-                .containsSubsequence("--availability active host3", "--constraint-add node.hostname==host3");
-        assertThat(swarm.pinCandidate().pin())
-                .as("must not offer a pin to the empty volume")
-                .isEmpty();
-
-        swarm.constraints.add("node.hostname==host3");
-        swarm.removeTasks().poll();
-        assertThat(swarm.findingText(FindingCode.DATA_HOST_UNAVAILABLE))
-                .contains("--availability active host3", "--constraint-rm node.hostname==host3");
-        assertThat(swarm.findingText(FindingCode.DATA_LEFT_BEHIND)).isEmpty();
-    }
-
-    /** The host has no old container of db left, from which its agent could tell whose volume that is. */
-    @ParameterizedTest
-    @CsvSource({"db_data, false", "/srv/uploads, false", "other_data, true"})
-    void offersTheMoveBackOnlyWhileNoStandaloneContainerUsesTheOldData(String mounted, boolean offered) {
-        swarm.labels.put(
-                SwarmService.DATA_KEY, SwarmService.dataKey("db_data") + "," + SwarmService.dataKey("/srv/uploads/"));
-        swarm.runsOn("m2").poll().agentReportsStandaloneContainer(/* hostNumber= */ 3, mounted);
-        assertThat(swarm.findingText(FindingCode.DATA_LEFT_BEHIND))
-                .contains(offered ? "--constraint-add node.hostname==host3" : "cannot safely start on host3")
-                .doesNotContain(offered ? "cannot safely start on host3" : "--constraint-add node.hostname==host3");
-    }
-
-    @Test
     void prefersCurrentTaskListOverSavedPlacement() {
         swarm.loseLeader().runsOn("m2").force(Result.SUCCESS).poll();
         assertThat(swarm.describePlan(Rules.PIN)).isEqualTo("pin db on host2");
@@ -174,13 +104,8 @@ class PinsTest {
 
     @Test
     void unpinsOnlyWhenServiceRunsOnFullyRejoinedHost() {
-        forceAndPinToLostHost().advanceSeconds(BEYOND_ALL_TIMEOUTS_SECONDS);
+        swarm.forceAndPinToLostHost().advanceSeconds(BEYOND_ALL_TIMEOUTS_SECONDS);
         assertThat(swarm.describePlan(Rules.UNPIN)).isEmpty();
-        assertThat(swarm.findingText(FindingCode.DATA_HOST_UNAVAILABLE))
-                .contains(
-                        "db is down until host3 is available",
-                        "Do not run docker stack deploy",
-                        "sudo docker service update --constraint-rm node.hostname==host3 --label-add holdfast.abandon=host3 db");
 
         // host3 returns and runs db, but its coming rejoin will stop the task again.
         swarm.managerOutsideRaft(3).runsOn("m3").poll();
@@ -188,7 +113,6 @@ class PinsTest {
         assertThat(swarm.describePlan(Rules.UNPIN))
                 .as("host3 still has to rejoin")
                 .isEmpty();
-        assertThat(swarm.findingText(FindingCode.TEMPORARY_PIN)).contains(ROLLBACK_WARNING);
 
         // host3 rejoins under a new node ID, and its old entry stays in the list.
         SwarmNode oldEntry = swarm.nodeDown(3).node(3);
@@ -199,10 +123,9 @@ class PinsTest {
         swarm.advanceSeconds(OWN_PIN_GRACE_SECONDS);
         assertThat(swarm.describePlan(Rules.UNPIN)).isEqualTo("unpin db on host3");
 
-        // Once removed, the pin leaves no finding and is not restored.
+        // Once removed, the pin is not restored.
         swarm.builder.recordAction((Plan.Act) swarm.builder.plan(Rules.UNPIN), Result.SUCCESS);
         swarm.redeploy().poll();
-        assertThat(swarm.findingText(FindingCode.DATA_LEFT_BEHIND)).isEmpty();
 
         swarm.removeTasks().poll();
         assertThat(swarm.describePlan(Rules.PIN)).isEmpty();
@@ -223,7 +146,7 @@ class PinsTest {
 
     @Test
     void restoresPinRemovedByDeployUnlessServiceHasMoved() {
-        forceAndPinToLostHost()
+        swarm.forceAndPinToLostHost()
                 .advanceSeconds(BEYOND_ALL_TIMEOUTS_SECONDS)
                 .redeploy()
                 .poll();
@@ -231,13 +154,12 @@ class PinsTest {
 
         swarm.runsOn("m1").poll().advanceSeconds(5);
         assertThat(swarm.describePlan(Rules.PIN)).isEmpty();
-        assertThat(swarm.findingText(FindingCode.DATA_LEFT_BEHIND)).contains("moved to host1", "on host3");
     }
 
     /** An operator removes only the constraint, whereas a deploy removes the pin's label too. */
     @Test
     void doesNotRestorePinRemovedByOperator() {
-        forceAndPinToLostHost();
+        swarm.forceAndPinToLostHost();
         swarm.constraints.clear();
         swarm.poll();
         assertThat(swarm.describePlan(Rules.PIN)).isEmpty();
@@ -246,7 +168,6 @@ class PinsTest {
         swarm.labels.put("holdfast.abandon", "host3");
         swarm.runsOn("m1").poll();
         assertThat(swarm.describePlan(Rules.PIN)).isEmpty();
-        assertThat(swarm.findingText(FindingCode.DATA_LEFT_BEHIND)).isEmpty();
     }
 
     @Test
@@ -259,60 +180,6 @@ class PinsTest {
         assertThat(DataSafety.checkLeave(swarm.builder.world(), "m3")).isPresent();
         assertThat(DataSafety.checkLeave(swarm.applyPin().builder.world(), "m3"))
                 .isEmpty();
-    }
-
-    @ParameterizedTest
-    @CsvSource({
-        // node on which db ends up after host3 and host2, expected text
-        "m2, on host3",
-        "m1, 'on host3, host2'"
-    })
-    void reportsEveryHostWhereDataWasLeftBehind(String finalNode, String expectedText) {
-        moveToHost2AndRestartAgent();
-        assertThat(dataLeftBehindAfterRunningOn(finalNode)).contains(expectedText);
-    }
-
-    @Test
-    void stopsReportingWhenOperatorMovesServiceBack() {
-        moveToHost2AndRestartAgent();
-        assertThat(dataLeftBehindAfterRunningOn("m3")).isEmpty();
-    }
-
-    @Test
-    void stopsReportingWhenOperatorAbandonsOldData() {
-        moveToHost2AndRestartAgent();
-        swarm.labels.put("holdfast.abandon", "host3");
-        assertThat(dataLeftBehindAfterRunningOn("m2")).isEmpty();
-    }
-
-    @Test
-    void reportsInterimDataWhenPinMovesServiceBack() {
-        moveToHost2AndRestartAgent();
-        swarm.pinnedTo("host3");
-        assertThat(dataLeftBehindAfterRunningOn("m3")).contains("on host2");
-    }
-
-    @Test
-    void remembersDataHostWhenServiceIsRecreated() {
-        // The service is removed, and then created with the same name and a new ID.
-        swarm.builder.stub(
-                new Query.ListServices(),
-                new ApiReply.Ok<>(new Workload(List.of(), List.of(), /* includesEndedTasks= */ true)));
-        swarm.serviceId = "recreated";
-        swarm.runsOn("m2").poll();
-        assertThat(swarm.findingText(FindingCode.DATA_LEFT_BEHIND)).contains("on host3");
-    }
-
-    @Test
-    void doesNotReportMoveAfterScalingOrRenamingHost() {
-        swarm.replicas = 2;
-        swarm.runsOn("m3", "m2").poll();
-        swarm.replicas = 1;
-        swarm.runsOn("m3")
-                .poll()
-                .replaceWithWorker(/* hostNumber= */ 3, "m3", "renamed")
-                .poll();
-        assertThat(swarm.findingText(FindingCode.DATA_LEFT_BEHIND)).isEmpty();
     }
 
     /** If a returning node got a new task while its old one still runs, two tasks would write to one volume. */
@@ -333,7 +200,6 @@ class PinsTest {
         swarm.replaceNode(3, node -> node.role(NodeRole.MANAGER).version(12).drainedByHoldfast());
         swarm.poll().advanceSeconds(LONG_WAIT_SECONDS);
         assertThat(swarm.describePlan(Rules.HOLD)).startsWith("wait");
-        assertThat(swarm.findingText(FindingCode.NODE_ON_HOLD)).contains("host3");
 
         // The leader no longer lists the old task, but host3's agent still reports it.
         swarm.removeTasks()
@@ -345,18 +211,6 @@ class PinsTest {
         // The old task has ended.
         swarm.agentReportsRunning(/* hostNumber= */ 3, "m3", "web").advanceSeconds(LONG_WAIT_SECONDS);
         assertThat(swarm.describePlan(Rules.HOLD)).isEqualTo("activate host3");
-    }
-
-    /**
-     * The service is back on host3, and the task history has no trace of its time on host2. So no operator moved it
-     * back: a forced recovery has replaced the state of the leader that had moved it.
-     */
-    @Test
-    void reportsDataWrittenUnderSupersededLeader() {
-        swarm.runsOn("m2").poll().runsOn("m3").poll();
-        assertThat(swarm.findingText(FindingCode.DATA_LEFT_BEHIND))
-                .contains("back with its data on host3", "in a volume on host2")
-                .doesNotContain("==host2");
     }
 
     @Test
@@ -381,35 +235,5 @@ class PinsTest {
                 .containsEntry(new Query.ListTaskContainers().key(), Duration.ofSeconds(2));
         assertThat(builder.runSeconds(4).runRound().pollIntervals())
                 .containsEntry(new Query.ListTaskContainers().key(), Duration.ofMinutes(1));
-    }
-
-    @Test
-    void keepsWarningWhileServiceHasOnlyTemporaryPin() {
-        String warning = swarm.findingText(FindingCode.SERVICE_NOT_PINNED);
-        assertThat(forceAndPinToLostHost().findingText(FindingCode.SERVICE_NOT_PINNED))
-                .isNotEmpty()
-                .isEqualTo(warning);
-    }
-
-    @Test
-    void doesNotReportWaitingOnceDataHostIsBack() {
-        forceAndPinToLostHost();
-        swarm.builder
-                .stub(new Query.ListServices(), new ApiReply.NotSent<>())
-                .withLeader(NodeBuilder.leader(1), NodeBuilder.worker(3));
-        assertThat(swarm.findingText(FindingCode.DATA_HOST_UNAVAILABLE)).isEmpty();
-    }
-
-    private void moveToHost2AndRestartAgent() {
-        swarm.runsOn("m2").poll();
-        swarm.builder.restartAgent();
-    }
-
-    /** Runs db on the node, with its ended task on host2 still in the task history, and returns the finding. */
-    private String dataLeftBehindAfterRunningOn(String nodeId) {
-        swarm.runsOn(nodeId)
-                .addTask("m2", /* desired= */ TaskState.SHUTDOWN, /* state= */ TaskState.SHUTDOWN)
-                .poll();
-        return swarm.findingText(FindingCode.DATA_LEFT_BEHIND);
     }
 }

@@ -18,9 +18,9 @@ import org.junit.jupiter.api.extension.ParameterResolver;
 @Retention(RetentionPolicy.RUNTIME)
 @Test
 @ExtendWith(ClusterTest.Resolver.class)
-@interface ClusterTest {
+public @interface ClusterTest {
     /** The number of managers in the cluster. */
-    int managers();
+    public int managers();
 
     /** Creates a new cluster for each test. */
     final class Resolver implements ParameterResolver {

@@ -82,11 +82,11 @@ import java.util.stream.Stream;
  * leader or MASTER changes only when a test or a forced recovery changes it. By default no service is deployed, all
  * hosts booted days ago, and the gateway, which agents probe as a witness of their own connectivity, responds.
  */
-final class FakeCluster {
+public final class FakeCluster {
     /** The time between two reconciliation rounds, and so the time until an agent notices a change. */
     static final Duration ROUND = Duration.ofSeconds(1);
     /** The default of {@code swarm.heal.hold}: how long the quorum must be lost before a forced recovery. */
-    static final Duration RECOVERY_DELAY = Duration.ofSeconds(30);
+    public static final Duration RECOVERY_DELAY = Duration.ofSeconds(30);
     /** The default of {@code swarm.heal.boot-grace}: how long a forced recovery waits for other managers to boot. */
     static final Duration BOOT_GRACE = Duration.ofMinutes(5);
     /** The default of {@code swarm.heal.patience}, the longest wait. It applies while all services still run. */
@@ -95,25 +95,25 @@ final class FakeCluster {
     static final Duration LONGER_THAN_DELAY = RECOVERY_DELAY.plusSeconds(10);
     static final Duration LONGER_THAN_PATIENCE = PATIENCE.plusSeconds(100);
 
-    static final InetAddress VIP = ip(70);
+    public static final InetAddress VIP = ip(70);
 
     final List<Host> hosts = new ArrayList<>();
-    final List<SwarmService> services = new ArrayList<>();
-    final List<SwarmTask> tasks = new ArrayList<>();
+    public final List<SwarmService> services = new ArrayList<>();
+    public final List<SwarmTask> tasks = new ArrayList<>();
 
     /** The reasons of all plans so far, for {@link ForceCoverageTest}. */
     final Set<Reason> reasons = new HashSet<>();
     /** The conditions that gave those reasons. */
     final Set<ForceCondition> decidingConditions = new HashSet<>();
 
-    final Host host1;
-    final Host host2;
+    public final Host host1;
+    public final Host host2;
 
     /** One host. Its mutable fields are the facts that the agent's queries return. */
-    final class Host {
-        final int number;
+    public final class Host {
+        public final int number;
         /** Holds the agent's knowledge and its clock. */
-        final WorldBuilder builder = new WorldBuilder().addSensor(this::answerQuery);
+        public final WorldBuilder builder = new WorldBuilder().addSensor(this::answerQuery);
 
         final List<Operation.Force> forces = new ArrayList<>();
         /** The addresses on the host's interfaces. */
@@ -123,7 +123,7 @@ final class FakeCluster {
         /** Probe results by host number that replace the real ones, for example to simulate a firewall. */
         final Map<Integer, ProbeOutcome> probeOverrides = new HashMap<>();
 
-        SwarmState state = HAS_LEADER;
+        public SwarmState state = HAS_LEADER;
         /** PENDING simulates a Docker daemon that has started and not yet found a leader. */
         SwarmSnapshot.LocalState localState = SwarmSnapshot.LocalState.OTHER;
         /** The error that Docker reports; null for none. */
@@ -131,14 +131,14 @@ final class FakeCluster {
         /** Why Docker cannot be reached. Applies only in the state DOCKER_DOWN. */
         ConnectionFault connectionFault = ConnectionFault.NOT_RUNNING;
 
-        ClusterFacts cluster = WorldBuilder.CLUSTER;
+        public ClusterFacts cluster = WorldBuilder.CLUSTER;
         /** The managers that this host's Docker daemon lists. */
-        List<Manager> listedManagers;
+        public List<Manager> listedManagers;
 
         /** The address that Docker reports for this node. */
-        String address;
+        public String address;
         /** The role with which Docker lists the nodes that are not Raft members. */
-        NodeRole roleOfNonMembers = NodeRole.WORKER;
+        public NodeRole roleOfNonMembers = NodeRole.WORKER;
 
         Duration uptime = Duration.ofDays(9);
         Optional<LocalFacts.AddressChange> addressChange = Optional.empty();
@@ -146,17 +146,17 @@ final class FakeCluster {
         List<InetAddress> oneWayRouters = List.of();
 
         /** Why this host cannot add a routing rule, if it cannot. */
-        Optional<String> blockingObstacle = Optional.empty();
+        public Optional<String> blockingObstacle = Optional.empty();
 
         Result forceResult = Result.SUCCESS;
         /** The Raft index that Docker's API reports. */
-        long indexInApi = 10;
+        public long indexInApi = 10;
         /** The last index of the Raft log on disk; 0 if unknown. */
         long indexOnDisk;
 
-        long freeBytes = Long.MAX_VALUE;
-        boolean agentRunning = true;
-        boolean liveRestore;
+        public long freeBytes = Long.MAX_VALUE;
+        public boolean agentRunning = true;
+        public boolean liveRestore;
         /** Whether the node's key on disk is encrypted, as with autolock. */
         boolean keyEncrypted;
         /** Whether the routes to the managers bypass the Swarm's interface. */
@@ -170,12 +170,12 @@ final class FakeCluster {
         boolean fenceCheckHangs;
         boolean probesHang;
         /** The agent's latest plan; null before the first round. */
-        Plan plan;
+        public Plan plan;
 
         /** When the agent last started. {@link #uptime} is the uptime at that moment. */
         private Timestamp agentStartedAt = world().now();
 
-        Host(int number, int managers) {
+        public Host(int number, int managers) {
             this.number = number;
             address = ip(number).getHostAddress();
             addresses = new HashSet<>(Set.of(ip(number), VIP));
@@ -183,7 +183,7 @@ final class FakeCluster {
             configure(Optional.empty(), HealConfig.defaults());
         }
 
-        World world() {
+        public World world() {
             return builder.world();
         }
 
@@ -191,11 +191,11 @@ final class FakeCluster {
             return "a" + number;
         }
 
-        StateVersion version() {
+        public StateVersion version() {
             return world().persistentState().raftState().version();
         }
 
-        void setAdvertiseAddress(InetAddress advertise) {
+        public void setAdvertiseAddress(InetAddress advertise) {
             configure(Optional.of(advertise), HealConfig.defaults());
         }
 
@@ -221,7 +221,7 @@ final class FakeCluster {
                             usual.rejoin()));
         }
 
-        void enableAutolock() {
+        public void enableAutolock() {
             cluster = new ClusterFacts(
                     "cluster",
                     /* autolock= */ true,
@@ -235,7 +235,7 @@ final class FakeCluster {
                     /* enabled= */ true, SwarmConfig.DEFAULT_DOCKER_HOST, advertise, heal, Set.of(VIP))));
         }
 
-        void setPolicy(RecoveryPolicy policy) {
+        public void setPolicy(RecoveryPolicy policy) {
             builder.withPolicy(policy);
         }
 
@@ -243,15 +243,15 @@ final class FakeCluster {
             builder.apply(new Observation.MastershipChanged(master));
         }
 
-        void setGatewayOutcome(Witness.Outcome outcome) {
+        public void setGatewayOutcome(Witness.Outcome outcome) {
             witnessOutcomes.put(new Witness.Gateway(), outcome);
         }
 
-        void makeStateDirReadOnly() {
+        public void makeStateDirReadOnly() {
             builder.stub(new Query.CheckStorage(), new StorageStatus(StorageStatus.State.UNUSABLE, "read-only"));
         }
 
-        void restartAgent() {
+        public void restartAgent() {
             boolean master = world().responsibilities().isMaster();
             builder.restartAgent();
             agentStartedAt = world().now();
@@ -265,7 +265,7 @@ final class FakeCluster {
         }
 
         /** Puts Docker into the state that a successful forced recovery leaves. */
-        void becomeOnlyManager() {
+        public void becomeOnlyManager() {
             state = HAS_LEADER;
             listedManagers = List.of(leader(number));
             roleOfNonMembers = NodeRole.MANAGER;
@@ -280,7 +280,7 @@ final class FakeCluster {
          * Lets the time pass, and asserts that this host performs the cluster's first and only forced recovery
          * meanwhile.
          */
-        void assertForcesWithin(Duration time) {
+        public void assertForcesWithin(Duration time) {
             assertThat(hostsThatForced()).isEmpty();
             runSeconds(time.toSeconds());
             assertThat(hostsThatForced()).as("%s", plan).containsExactly(number);
@@ -442,7 +442,7 @@ final class FakeCluster {
     }
 
     /** Creates a cluster whose agents have not polled Docker yet. The managers come first, and the last one leads. */
-    FakeCluster(int managers, int workers) {
+    public FakeCluster(int managers, int workers) {
         for (int number = 1; number <= managers + workers; number++) {
             hosts.add(new Host(number, managers));
             hosts.getLast().state = number > managers ? WORKER : HAS_LEADER;
@@ -467,7 +467,7 @@ final class FakeCluster {
         return endpoint.address().orElseThrow().getAddress()[3];
     }
 
-    static Manager leader(int number) {
+    public static Manager leader(int number) {
         return manager(number, /* isLeader= */ true);
     }
 
@@ -490,12 +490,12 @@ final class FakeCluster {
     }
 
     /** Returns the first {@code count} managers, none of which is the leader. */
-    static List<Manager> managers(int count) {
+    public static List<Manager> managers(int count) {
         return IntStream.rangeClosed(1, count).mapToObj(FakeCluster::follower).toList();
     }
 
     /** Returns the first {@code count} managers. The host with the number {@code leader} leads. */
-    static List<Manager> managers(int count, int leader) {
+    public static List<Manager> managers(int count, int leader) {
         return IntStream.rangeClosed(1, count)
                 .mapToObj(number -> manager(number, number == leader))
                 .toList();
@@ -527,7 +527,7 @@ final class FakeCluster {
                 .orElseThrow();
     }
 
-    Host host(int number) {
+    public Host host(int number) {
         return hosts.get(number - 1);
     }
 
@@ -576,12 +576,12 @@ final class FakeCluster {
     }
 
     /** Makes every manager that has a leader report "no leader". */
-    void loseLeader() {
+    public void loseLeader() {
         hosts.stream().filter(host -> host.state == HAS_LEADER).forEach(host -> host.state = NO_LEADER);
     }
 
     /** Powers off the given hosts. The remaining managers lose their leader. */
-    void loseHosts(int... hostNumbers) {
+    public void loseHosts(int... hostNumbers) {
         loseLeader();
         for (int number : hostNumbers) {
             host(number).state = DOCKER_DOWN;
@@ -590,16 +590,16 @@ final class FakeCluster {
     }
 
     /** Runs two rounds: one for each agent to poll its host, and one for its report to reach all others. */
-    void letAgentsObserve() {
+    public void letAgentsObserve() {
         runSeconds(2);
     }
 
-    void run(Duration time) {
+    public void run(Duration time) {
         runSeconds(time.toSeconds());
     }
 
     /** Advances the clock, with one reconciliation round per second on every running agent. */
-    void runSeconds(long seconds) {
+    public void runSeconds(long seconds) {
         for (long i = 0; i < seconds; i++) {
             hosts.forEach(host -> host.builder.advanceClock(Duration.ofSeconds(1)));
             hosts.stream().filter(host -> host.agentRunning).forEach(Host::runRound);

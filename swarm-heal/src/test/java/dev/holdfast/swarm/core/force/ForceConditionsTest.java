@@ -8,8 +8,6 @@ import static dev.holdfast.swarm.core.force.FakeCluster.ROUND;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.agent.findings.Finding;
-import dev.holdfast.agent.findings.swarm.ForceFindings;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import dev.holdfast.swarm.core.cluster.DockerFault;
 import dev.holdfast.swarm.core.cluster.Endpoint;
@@ -56,15 +54,10 @@ class ForceConditionsTest {
     }
 
     @ClusterTest(managers = 3)
-    void warnsInAdvanceAndRefusesIfHostCannotQuarantine(FakeCluster cluster) {
+    void refusesIfHostCannotQuarantine(FakeCluster cluster) {
         cluster.host1.blockingObstacle = Optional.of("Operation not permitted");
         cluster.host1.restartAgent();
         cluster.letAgentsObserve();
-        assertThat(ForceFindings.of(cluster.host1.world(), "m1"))
-                .extracting(Finding::text)
-                .singleElement()
-                .asString()
-                .contains(Reason.CANNOT_QUARANTINE.text());
 
         cluster.loseHosts(2, 3);
         cluster.assertRefusesAfter(LONGER_THAN_DELAY, Reason.CANNOT_QUARANTINE);

@@ -6,8 +6,6 @@ import static dev.holdfast.swarm.core.force.FakeCluster.ROUND;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.agent.findings.Finding;
-import dev.holdfast.agent.findings.swarm.ForceFindings;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.config.Witness;
@@ -33,7 +31,6 @@ import org.junit.jupiter.api.Test;
  * if a service has stopped, and after the {@code PATIENCE} (10 min) if all services still run.
  */
 class ForecasterTest {
-
     @ClusterTest(managers = 2)
     void predictsRefusalForReadOnlyStateDirectory(FakeCluster cluster) {
         cluster.host1.makeStateDirReadOnly();
@@ -112,7 +109,6 @@ class ForecasterTest {
 
     @ClusterTest(managers = 2)
     void predictsRefusalIfWitnessIsLostToo(FakeCluster cluster) {
-
         HypotheticalLoss loss = new HypotheticalLoss(
                 /* nodes= */ Set.of("m2"),
                 /* agents= */ Set.of("a2"),
@@ -124,7 +120,6 @@ class ForecasterTest {
 
     @ClusterTest(managers = 2)
     void predictsRefusalIfNetworkIsLost(FakeCluster cluster) {
-
         HypotheticalLoss loss = new HypotheticalLoss(
                 /* nodes= */ Set.of(),
                 /* agents= */ Set.of(),
@@ -177,14 +172,9 @@ class ForecasterTest {
         return forecastAsMaster(cluster.host1, lossOfHost2WithMaster("a1"));
     }
 
-    /** Asserts that the problem is reported in advance, is predicted, and really prevents the forced recovery. */
+    /** Asserts that the problem is predicted, and really prevents the forced recovery. */
     private static void assertRefusalPredicted(FakeCluster cluster, Reason reason) {
         cluster.letAgentsObserve();
-        assertThat(ForceFindings.of(cluster.host1.world(), "m1"))
-                .extracting(Finding::text)
-                .singleElement()
-                .asString()
-                .contains(reason.text());
         assertThat(forecastLossOfHost2(cluster).reason()).isEqualTo(reason);
 
         cluster.loseHosts(2);

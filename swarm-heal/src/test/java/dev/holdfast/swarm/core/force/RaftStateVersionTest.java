@@ -3,15 +3,10 @@ package dev.holdfast.swarm.core.force;
 import static dev.holdfast.swarm.core.cluster.SwarmState.DOCKER_DOWN;
 import static dev.holdfast.swarm.core.cluster.SwarmState.HAS_LEADER;
 import static dev.holdfast.swarm.core.cluster.SwarmState.INACTIVE;
-import static dev.holdfast.swarm.core.cluster.SwarmState.NO_LEADER;
 import static dev.holdfast.swarm.core.force.FakeCluster.RECOVERY_DELAY;
 import static dev.holdfast.swarm.core.force.FakeCluster.ROUND;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.agent.findings.swarm.ForceFindings;
-import dev.holdfast.swarm.core.cluster.NodeRole;
-import dev.holdfast.swarm.core.config.RecoveryPolicy;
-import dev.holdfast.swarm.core.config.Witness;
 import dev.holdfast.swarm.core.peer.StateVersion;
 import dev.holdfast.swarm.core.reason.Reason;
 import java.time.Duration;
@@ -20,9 +15,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Tests how an agent tracks the {@link StateVersion} of its node's Raft state. The version consists of a Raft index and
- * an epoch, which counts the forced recoveries and starts at 0. A manual forced recovery, simulated by
- * {@code becomeOnlyManager}, is always reported. It raises the epoch only if the agent could have performed the same
- * forced recovery; otherwise the real Swarm may live on elsewhere and must not be outranked.
+ * an epoch, which counts the forced recoveries and starts at 0.
  *
  * <p>The agent reads two indexes. {@code indexInApi} is what Docker reports while it has a leader, and becomes the
  * index of the version. {@code indexOnDisk} is the end of the Raft log, unknown unless a test sets it. A log that ends
@@ -44,10 +37,6 @@ class RaftStateVersionTest {
 
     /** How long Docker must report INACTIVE without interruption before the node counts as having left. */
     private static final Duration INACTIVE_DEBOUNCE = Duration.ofMinutes(1);
-    /** A shorter time without a leader may be the election after a demotion. */
-    private static final Duration LONGEST_ELECTION = RECOVERY_DELAY;
-    /** Long enough for the agent to notice a loss, but too short for it to force a new cluster by itself. */
-    private static final Duration SHORTER_THAN_DELAY = RECOVERY_DELAY.minusSeconds(10);
 
     @ClusterTest(managers = 5)
     void raisesEpochOnForceAndSpreadsItToRejoiningManagers(FakeCluster cluster) {
@@ -58,7 +47,6 @@ class RaftStateVersionTest {
 
         rejoinHost2(cluster);
         assertThat(cluster.host2.version()).isEqualTo(new StateVersion(/* epoch= */ 1, INDEX_AFTER_REJOIN));
-        assertThat(ForceFindings.of(cluster.host1.world(), "m1")).isEmpty();
     }
 
     @ClusterTest(managers = 5)
@@ -130,99 +118,6 @@ class RaftStateVersionTest {
         cluster.host1.assertForcesWithin(RECOVERY_DELAY.plus(ROUND));
     }
 
-    /** The quorum is really lost and host 1 is not isolated, so this manual forced recovery raises the epoch. */
-    @ClusterTest(managers = 3)
-    void reportsManualForceOnAllHostsForOneDay(FakeCluster cluster) {
-        cluster.loseHosts(2, 3);
-        cluster.run(SHORTER_THAN_DELAY);
-        cluster.host1.becomeOnlyManager();
-        cluster.letAgentsObserve();
-        assertReportsManualForce(cluster.host1, /* epoch= */ 1);
-
-        cluster.host1.restartAgent();
-        cluster.letAgentsObserve();
-        assertReportsManualForce(cluster.host1, /* epoch= */ 1);
-
-        cluster.host2.agentRunning = true;
-        rejoinHost2(cluster);
-        assertReportsManualForce(cluster.host2, /* epoch= */ 1);
-        assertThat(ForceFindings.of(
-                        cluster.host1.builder.advanceClock(Duration.ofDays(1)).world(), "m1"))
-                .isEmpty();
-    }
-
-    /** The node list looks as after a demotion. But a demotion needs a leader, and there was none for too long. */
-    @ClusterTest(managers = 2)
-    void detectsManualForceEvenIfOthersAreDemotedAtOnce(FakeCluster cluster) {
-        // The observe policy keeps the agent from forcing a new cluster first.
-        cluster.host1.setPolicy(RecoveryPolicy.OBSERVE);
-        cluster.loseHosts(2);
-        cluster.run(LONGEST_ELECTION.plusSeconds(10));
-        cluster.host1.becomeOnlyManager();
-        cluster.host1.roleOfNonMembers = NodeRole.WORKER;
-        cluster.letAgentsObserve();
-        assertReportsManualForce(cluster.host1, /* epoch= */ 1);
-    }
-
-    /** The same node list as in the previous test, but the leader was missing only as briefly as after a demotion. */
-    @ClusterTest(managers = 2)
-    void doesNotMistakeDemotionForManualForce(FakeCluster cluster) {
-        cluster.loseHosts(2);
-        cluster.run(LONGEST_ELECTION.dividedBy(10));
-        cluster.host1.becomeOnlyManager();
-        cluster.host1.roleOfNonMembers = NodeRole.WORKER;
-        cluster.letAgentsObserve();
-        assertThat(ForceFindings.of(cluster.host1.world(), "m1")).isEmpty();
-    }
-
-    /** The agent would not have forced a new cluster, because hosts 2 and 3 still report a leader. */
-    @ClusterTest(managers = 3)
-    void keepsEpochAfterManualForceWhileOthersHaveQuorum(FakeCluster cluster) {
-        cluster.host1.state = NO_LEADER;
-        cluster.run(SHORTER_THAN_DELAY);
-        cluster.host1.becomeOnlyManager();
-        cluster.letAgentsObserve();
-        assertReportsManualForce(cluster.host1, /* epoch= */ 0);
-    }
-
-    /**
-     * The agent would not have forced a new cluster, because an unreachable gateway suggests that only host 1 is
-     * isolated.
-     */
-    @ClusterTest(managers = 3)
-    void keepsEpochAfterManualForceOnIsolatedHost(FakeCluster cluster) {
-        cluster.loseHosts(2, 3);
-        cluster.host1.setGatewayOutcome(Witness.Outcome.SILENT);
-        cluster.run(SHORTER_THAN_DELAY);
-        cluster.host1.becomeOnlyManager();
-        cluster.letAgentsObserve();
-        assertReportsManualForce(cluster.host1, /* epoch= */ 0);
-    }
-
-    /** The agent would not have forced a new cluster, because the forced state is older than one that it has seen. */
-    @ClusterTest(managers = 2)
-    void keepsEpochAfterManualForceFromBackup(FakeCluster cluster) {
-        cluster.host1.indexInApi = INDEX_SEEN_BY_AGENT;
-        cluster.letAgentsObserve();
-        cluster.loseHosts(2);
-        cluster.run(SHORTER_THAN_DELAY);
-        long indexOfBackup = 100;
-        cluster.host1.indexInApi = indexOfBackup;
-        cluster.host1.becomeOnlyManager();
-        cluster.letAgentsObserve();
-        assertReportsManualForce(cluster.host1, /* epoch= */ 0);
-    }
-
-    /** The agent would not have forced a new cluster, because it never saw that the leader was lost. */
-    @ClusterTest(managers = 2)
-    void keepsEpochAfterManualForceWhileAgentWasStopped(FakeCluster cluster) {
-        cluster.loseHosts(2);
-        cluster.host1.becomeOnlyManager();
-        cluster.host1.restartAgent();
-        cluster.letAgentsObserve();
-        assertReportsManualForce(cluster.host1, /* epoch= */ 0);
-    }
-
     /** The agent has seen index 500. Up to 20 missing entries are tolerated, because a crash can lose them. */
     @ParameterizedTest
     @CsvSource(textBlock = """
@@ -247,12 +142,5 @@ class RaftStateVersionTest {
         cluster.host2.listedManagers = FakeCluster.managers(/* count= */ 2, /* leader= */ 1);
         cluster.host2.indexInApi = INDEX_AFTER_REJOIN;
         cluster.runSeconds(3);
-    }
-
-    private static void assertReportsManualForce(FakeCluster.Host host, long epoch) {
-        assertThat(ForceFindings.of(host.world(), "m1"))
-                .extracting(finding -> finding.code().label() + " " + finding.subject())
-                .containsExactly("forced-externally host1");
-        assertThat(host.version().epoch()).isEqualTo(epoch);
     }
 }

@@ -15,7 +15,7 @@ import java.util.Set;
  * the node id mN and the address 10.0.0.N. By default its manager has no leader, and no new cluster has ever been
  * forced.
  */
-final class ManagerReportBuilder {
+public final class ManagerReportBuilder {
     private static final long RAFT_INDEX = 10;
 
     private final int hostNumber;
@@ -26,23 +26,23 @@ final class ManagerReportBuilder {
     private ForceReport forces = ForceReport.EMPTY;
     private Set<String> clearedForRestart = Set.of();
 
-    ManagerReportBuilder(int hostNumber) {
+    public ManagerReportBuilder(int hostNumber) {
         this.hostNumber = hostNumber;
         this.agent = "a" + hostNumber;
     }
 
-    ManagerReportBuilder agent(String agent) {
+    public ManagerReportBuilder agent(String agent) {
         this.agent = agent;
         return this;
     }
 
-    ManagerReportBuilder leader(String nodeId) {
+    public ManagerReportBuilder leader(String nodeId) {
         this.leaderId = Optional.of(nodeId);
         return this;
     }
 
     /** Sets the number of forced recoveries, by any host, in the history of the manager's Raft state. */
-    ManagerReportBuilder epoch(long epoch) {
+    public ManagerReportBuilder epoch(long epoch) {
         this.epoch = epoch;
         return this;
     }
@@ -58,12 +58,12 @@ final class ManagerReportBuilder {
         return this;
     }
 
-    ManagerReportBuilder clearsForRestart(String nodeId) {
+    public ManagerReportBuilder clearsForRestart(String nodeId) {
         this.clearedForRestart = Set.of(nodeId);
         return this;
     }
 
-    Heartbeat build() {
+    public Heartbeat build() {
         SwarmState state = leaderId.isPresent() ? SwarmState.HAS_LEADER : SwarmState.NO_LEADER;
         Heartbeat.SwarmStatus swarm = new Heartbeat.SwarmStatus(
                 Optional.of(state),

@@ -2,17 +2,12 @@ package dev.holdfast.swarm.core.rules;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.agent.findings.Finding;
-import dev.holdfast.agent.findings.FindingCode;
-import dev.holdfast.agent.findings.RootCauses;
-import dev.holdfast.agent.findings.swarm.Findings;
 import dev.holdfast.swarm.core.NodeBuilder;
 import dev.holdfast.swarm.core.ServiceBuilder;
 import dev.holdfast.swarm.core.TaskBuilder;
 import dev.holdfast.swarm.core.WorldBuilder;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.Availability;
-import dev.holdfast.swarm.core.cluster.CheckResult;
 import dev.holdfast.swarm.core.cluster.NodeRole;
 import dev.holdfast.swarm.core.cluster.NodeState;
 import dev.holdfast.swarm.core.cluster.Reachability;
@@ -35,86 +30,18 @@ import dev.holdfast.swarm.core.recovery.NodeHolds;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.core.world.queries.Query;
-import java.net.InetAddress;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Tests the absence and return of a node, without a forced recovery. Host 1 is the leader. Host 4 runs the stateful
- * service "db", which is pinned to it.
- */
-class NodeReturnTest {
-
-    private static final String PAUSED_AND_ACTIVATED = "pause host4; activate host4";
-
-    private final RecoveryFixture host = new RecoveryFixture();
-
-    @BeforeEach
-    void startDatabase() {
-        host.gossipPeers = Set.of("10.0.0.1", "10.0.0.2", "10.0.0.3", "10.0.0.4");
-        host.tasks.add(oldTask().build());
-        deploy(database());
-    }
-
-    private static ServiceBuilder database() {
-        return new ServiceBuilder("db").withLocalData().constraints("node.hostname==host4");
-    }
-
-    private static TaskBuilder oldTask() {
-        return new TaskBuilder("old", "db").nodeId("m4");
-    }
-
-    private void deploy(ServiceBuilder service) {
-        host.otherServices = List.of(service.build());
-        host.withNode(4, NodeState.READY).runSeconds(20);
-    }
-
-    private RecoveryFixture markDown() {
-        host.tasks.set(1, oldTask().desired(TaskState.SHUTDOWN).build());
-        return host.withNode(4, NodeState.DOWN).runSeconds(1);
-    }
-
-    private RecoveryFixture returnNode() {
-        return host.putNode(new NodeBuilder(4).pausedByHoldfast().build());
-    }
-
-    private RecoveryFixture endOldTask() {
-        host.tasks.set(
-                1,
-                oldTask().desired(TaskState.SHUTDOWN).state(TaskState.SHUTDOWN).build());
-        return host;
-    }
-
-    private RecoveryFixture agentReports(String... runningServices) {
-        Heartbeat worker = WorldBuilder.report(4, SwarmState.WORKER);
-        var containers = new Heartbeat.Containers(
-                Optional.of(Set.of(runningServices)),
-                Optional.of(Map.of()),
-                Set.of(),
-                /* unreadyTasks= */ Set.of(),
-                /* standaloneData= */ Optional.empty());
-        host.builder.receiveReports(
-                new Heartbeat("a4", false, worker.swarm(), containers, worker.healing(), worker.serving()));
-        return host;
-    }
-
-    private List<Finding> findings(FindingCode code) {
-        return Findings.of(host.builder.runRound(), "host1").stream()
-                .filter(finding -> finding.code() == code)
-                .toList();
-    }
-
+/** Tests the absence and return of a node, without a forced recovery. */
+class NodeReturnTest extends NodeReturnFixture {
     @ParameterizedTest
     @ValueSource(ints = {1, ServiceBuilder.GLOBAL})
     void keepsNodeWithoutAgentPausedUntilItsOldTaskHasEnded(int replicas) {
@@ -251,13 +178,6 @@ class NodeReturnTest {
         assertThat(host.runSeconds(2).actionLog()).isEqualTo("pause host4");
     }
 
-    /** Pauses host 4 because its agent dies, and updates "db" in a way that skips the paused node. */
-    private void updateDuringPause() {
-        agentReports("db").runSeconds(2).builder.stopReports("a4");
-        assertThat(host.runSeconds(7).actionLog()).isEqualTo("pause host4");
-        host.outdatedTasks = Set.of("old");
-    }
-
     @Test
     void drainsPausedNodeWhoseGlobalTaskMissedAnUpdate() {
         host.tasks.set(1, oldTask().slot(0).build());
@@ -299,21 +219,6 @@ class NodeReturnTest {
         assertThat(host.builder.plan(Rules.HOLD).explanation())
                 .isEqualTo(
                         "a node needs to be drained, but Holdfast cannot do that safely (a drain would permanently stop job, whose restart policy is none;"
-                                + " host4 stays paused until you use docker stop on that host to stop the container of the global service that was updated during the pause)");
-        assertThat(endOldTask().runSeconds(2).actionLog()).isEqualTo(PAUSED_AND_ACTIVATED);
-    }
-
-    @Test
-    void leavesTheDrainForAnOutdatedTaskToTheOperatorUnderObservePolicy() {
-        host.tasks.set(1, oldTask().slot(0).build());
-        deploy(database().replicas(ServiceBuilder.GLOBAL));
-        updateDuringPause();
-
-        assertThat(host.switchToObservePolicy().runSeconds(600).actionLog()).isEqualTo("pause host4");
-        assertThat(findings(FindingCode.REPAIR_BLOCKED)).hasSize(1);
-        assertThat(host.builder.plan(Rules.HOLD).explanation())
-                .isEqualTo(
-                        "a node needs to be drained, but Holdfast cannot do that safely (the observe policy does not allow Holdfast to stop tasks;"
                                 + " host4 stays paused until you use docker stop on that host to stop the container of the global service that was updated during the pause)");
         assertThat(endOldTask().runSeconds(2).actionLog()).isEqualTo(PAUSED_AND_ACTIVATED);
     }
@@ -498,17 +403,6 @@ class NodeReturnTest {
     }
 
     @Test
-    void onlyWarnsUnderObservePolicy() {
-        host.switchToObservePolicy();
-
-        assertThat(markDown().runSeconds(30).actionLog()).isEmpty();
-        assertThat(findings(FindingCode.NODE_RETURN_UNPROTECTED))
-                .map(Finding::text)
-                .containsExactly(
-                        "When host4 returns, two tasks may share a volume. These services may still be running on it: db. Holdfast does not pause the node, because the policy is observe.");
-    }
-
-    @Test
     void keepsNodePausedUntilItJoinsTheGossip() {
         host.reachableNodes = Set.of("m2", "m3", "m4");
         markDown().gossipPeers = Set.of("10.0.0.1");
@@ -557,38 +451,6 @@ class NodeReturnTest {
         host.gossipPeers = Set.of("10.0.0.2", "10.0.0.3", thirdPeer);
 
         assertThat(host.runSeconds(60).actionLog()).isEqualTo(actions);
-    }
-
-    private void addSecondAddress(String address) {
-        host.builder.stub(
-                new Query.ListLocalAddresses(),
-                Set.of(InetAddress.ofLiteral("10.0.0.1"), InetAddress.ofLiteral(address)));
-        host.runSeconds(60);
-    }
-
-    @ParameterizedTest
-    @CsvSource(textBlock = """
-            # second peer, expected findings
-            # A node with an agent, and one without
-            10.0.0.3,      1
-            192.0.2.2,     1
-            # This host, at either of its addresses
-            10.0.0.1,      0
-            192.0.2.1,     0
-            """)
-    void reportsWorkerThatHasDroppedItself(String secondPeer, int count) {
-        addSecondAddress("192.0.2.1");
-        host.builder.withDocker(SwarmState.WORKER);
-        host.gossipPeers = Set.of("10.0.0.2", secondPeer);
-
-        assertThat(host.runSeconds(60).actionLog()).isEmpty();
-        assertThat(findings(FindingCode.OVERLAY_BROKEN)).hasSize(count);
-        assertThat(HeartbeatFactory.create("a1", host.builder.world()).healing().needsRestart())
-                .isEqualTo(count > 0);
-
-        host.builder.receiveReports(
-                new ManagerReportBuilder(2).leader("m2").clearsForRestart("m1").build());
-        assertThat(host.runSeconds(30).actionLog()).isEqualTo(count > 0 ? "restart-docker" : "");
     }
 
     @ParameterizedTest
@@ -720,18 +582,6 @@ class NodeReturnTest {
         return host.executed.get(earlier).operation();
     }
 
-    private void returnWithPendingTask() {
-        markDown()
-                .tasks
-                .add(new TaskBuilder("next", "db")
-                        .nodeId(null)
-                        .state(TaskState.PENDING)
-                        .updatedAt(host.now())
-                        .build());
-        endOldTask().runSeconds(60);
-        returnNode().runSeconds(5);
-    }
-
     @Test
     void requeuesStrandedTaskOnceAndRemovesItsConstraint() {
         returnWithPendingTask();
@@ -781,20 +631,6 @@ class NodeReturnTest {
     }
 
     @Test
-    void raisesNoErrorForTaskThatWaitsForItsPredecessor() {
-        markDown()
-                .tasks
-                .add(new TaskBuilder("next", "db")
-                        .nodeId(null)
-                        .state(TaskState.PENDING)
-                        .build());
-
-        assertThat(returnNode().runSeconds(120).health().describeMissingTasks())
-                .containsExactly("db will start when host4 accepts tasks again");
-        assertThat(findings(FindingCode.SERVICE_DEGRADED)).isEmpty();
-    }
-
-    @Test
     void leavesPendingTaskThatFitsNoNode() {
         deploy(database().constraints("node.labels.gpu==yes"));
         returnWithPendingTask();
@@ -803,116 +639,8 @@ class NodeReturnTest {
     }
 
     @Test
-    void onlyRecommendsTheFixIfItWouldResumeAPausedUpdate() {
-        host.tasks.add(new TaskBuilder("other", "db").slot(2).build());
-        deploy(database().replicas(2).constraints().updating());
-        returnWithPendingTask();
-
-        assertThat(host.runSeconds(100).actionLog()).isEqualTo(PAUSED_AND_ACTIVATED);
-        assertThat(findings(FindingCode.SERVICE_DEGRADED))
-                .flatMap(Finding::remedy)
-                .containsExactly("sudo docker service update --force db");
-    }
-
-    @ParameterizedTest
-    @CsvSource({"false, start-service db", "true, ''"})
-    void restartsServiceWhoseDnsNameIsLostOrRecommendsTheFix(boolean observe, String actions) {
-        if (observe) {
-            host.switchToObservePolicy();
-        }
-        host.builder.stub(
-                new Query.CheckStandaloneContainers(),
-                List.of(CheckResult.ofService(CheckResult.Kind.SERVICE_NAME, "db", false, "lost")));
-
-        assertThat(findings(FindingCode.SERVICE_UNREACHABLE))
-                .flatMap(Finding::remedy)
-                .containsExactly("sudo docker service update --force db");
-        assertThat(host.runSeconds(1).actionLog()).isEqualTo(actions);
-    }
-
-    private void report(SharedVolume.State... states) {
-        host.builder.stub(
-                new Query.FindSharedVolumes(),
-                Stream.of(states)
-                        .collect(Collectors.toMap(
-                                state -> new SharedVolume("db", "0123456789ab", state), _ -> host.now())));
-    }
-
-    @Test
-    void namesTheContainerToKillWhileBothStillRun() {
-        report(SharedVolume.State.OVERLAPPING, SharedVolume.State.ENDED);
-
-        assertThat(findings(FindingCode.VOLUME_SHARED)).singleElement().satisfies(finding -> {
-            assertThat(finding.isError()).isTrue();
-            assertThat(finding.text())
-                    .isEqualTo(
-                            "Two containers of db are running on the same volume. Swarm has replaced container 0123456789ab on host1, but both it and its replacement are still running. That can corrupt the data, so verify the most recent writes afterward.");
-            assertThat(finding.remedyForNotification())
-                    .containsExactly(
-                            "sudo docker kill 0123456789ab   # on host1; do not use docker stop, because a clean shutdown can overwrite newer data");
-            assertThat(finding.asRemote("host1").remedyForNotification()).isEqualTo(finding.remedyForNotification());
-        });
-    }
-
-    @Test
     void neverPutsAMalformedContainerIdIntoACommand() {
         assertThat(new SharedVolume("db", "$(reboot)abc", SharedVolume.State.LEFTOVER).containerId())
                 .isEqualTo("CONTAINER");
-    }
-
-    @Test
-    void warnsAboutAnEndedOverlapUnlessTheServiceAsksForIt() {
-        report(SharedVolume.State.ENDED);
-        assertThat(findings(FindingCode.VOLUME_SHARED)).singleElement().satisfies(finding -> {
-            assertThat(finding.severity()).isEqualTo(FindingCode.Severity.WARNING);
-            assertThat(finding.text())
-                    .isEqualTo(
-                            "Two containers of db used the same volume at once. The replacement of container 0123456789ab on host1 started before that container had stopped, which can corrupt the data.");
-        });
-
-        deploy(database().startFirst());
-        assertThat(findings(FindingCode.VOLUME_SHARED)).isEmpty();
-    }
-
-    @Test
-    void doesNotRecommendStartingAServiceWhoseContainerWasRestartedByHand() {
-        host.tasks.set(
-                1, oldTask().desired(TaskState.SHUTDOWN).state(TaskState.FAILED).build());
-        host.runSeconds(120);
-        assertThat(findings(FindingCode.SERVICE_DEGRADED))
-                .singleElement()
-                .extracting(Finding::text)
-                .asString()
-                .contains("service update");
-
-        report(SharedVolume.State.LEFTOVER);
-        host.runSeconds(20);
-        assertThat(findings(FindingCode.SERVICE_DEGRADED))
-                .singleElement()
-                .extracting(Finding::text)
-                .asString()
-                .doesNotContain("service update");
-    }
-
-    @Test
-    void neitherRestartsAServiceWithALeftoverContainerNorRecommendsThat() {
-        report(SharedVolume.State.LEFTOVER);
-        host.builder.stub(
-                new Query.CheckStandaloneContainers(),
-                List.of(CheckResult.ofService(CheckResult.Kind.SERVICE_NAME, "db", false, "lost")));
-
-        assertThat(host.runSeconds(30).actionLog()).isEmpty();
-        Finding first = RootCauses.group(Findings.of(host.builder.runRound(), "host1")).stream()
-                .filter(finding -> finding.subject().startsWith("db"))
-                .findFirst()
-                .orElseThrow();
-        assertThat(first.flatten())
-                .map(Finding::code)
-                .containsExactly(FindingCode.CONTAINER_LEFT_RUNNING, FindingCode.SERVICE_UNREACHABLE);
-        assertThat(first.flatten())
-                .flatMap(Finding::remedy)
-                .singleElement()
-                .asString()
-                .startsWith("sudo docker kill ");
     }
 }

@@ -61,7 +61,7 @@ import java.util.stream.Stream;
  * <p>As in Docker, a forced recovery changes the daemon's name in the overlay network's gossip, and only a restart of
  * the daemon recreates its ingress load balancer.
  */
-final class RecoveryFixture {
+public final class RecoveryFixture {
 
     /** Long enough for the first check of ports and networks, which waits until the nodes are stable. */
     private static final int WARM_UP_SECONDS = 20;
@@ -82,37 +82,37 @@ final class RecoveryFixture {
             Rules.RECONNECT,
             Rules.REMOVE_LINK);
 
-    final WorldBuilder builder;
+    public final WorldBuilder builder;
     final List<Plan.Act> executed = new ArrayList<>();
-    final List<SwarmTask> tasks = new ArrayList<>(List.of(webTask("t1").build()));
-    SwarmService web = webService().build();
-    List<SwarmService> otherServices = List.of();
+    public final List<SwarmTask> tasks = new ArrayList<>(List.of(webTask("t1").build()));
+    public SwarmService web = webService().build();
+    public List<SwarmService> otherServices = List.of();
 
-    Set<String> gossipPeers = Set.of("10.0.0.1", "10.0.0.2", "10.0.0.3");
+    public Set<String> gossipPeers = Set.of("10.0.0.1", "10.0.0.2", "10.0.0.3");
     /** The ids of the other nodes whose gossip port accepts connections. */
-    Set<String> reachableNodes = Set.of("m2", "m3");
+    public Set<String> reachableNodes = Set.of("m2", "m3");
 
     /** The ids of the tasks that a service update has skipped. */
     Set<String> outdatedTasks = Set.of();
 
-    String gossipName = "first";
+    public String gossipName = "first";
     private Instant loadBalancerCreated = Instant.EPOCH;
-    boolean gossipPortOpen = true;
-    StandaloneContainer proxy = proxyContainer(true, Instant.EPOCH);
+    public boolean gossipPortOpen = true;
+    public StandaloneContainer proxy = proxyContainer(true, Instant.EPOCH);
     private final List<SwarmNode> nodes = new ArrayList<>();
     /** The result that the journal records for each executed action. */
-    Result actionResult = Result.SUCCESS;
+    public Result actionResult = Result.SUCCESS;
 
     /** The reason that is recorded for a forced recovery. */
     Reason forceReason = Reason.QUORUM_LOST;
     /** Whether an action that does not fail changes the fake daemon. */
     boolean actionsTakeEffect = true;
 
-    RecoveryFixture() {
+    public RecoveryFixture() {
         this(HealConfig.RESTART_BY_SYSTEMD);
     }
 
-    RecoveryFixture(List<String> restartCommand) {
+    public RecoveryFixture(List<String> restartCommand) {
         Duration anyDuration = Duration.ofSeconds(30);
         builder = new WorldBuilder(new HealConfig(
                 RecoveryPolicy.GUARDED,
@@ -189,7 +189,7 @@ final class RecoveryFixture {
                 /* autoRemove= */ Optional.of(false));
     }
 
-    static ServiceBuilder webService() {
+    public static ServiceBuilder webService() {
         return new ServiceBuilder("web").ports(List.of(new SwarmService.PublishedPort("tcp", 80, /* ingress= */ true)));
     }
 
@@ -197,12 +197,12 @@ final class RecoveryFixture {
         return new TaskBuilder(id, "web");
     }
 
-    RecoveryFixture withReachableManagers(int count) {
+    public RecoveryFixture withReachableManagers(int count) {
         return withReachableManagers(count, count);
     }
 
     /** Replaces the node list by {@code total} managers, of which the first {@code reachable} are up. */
-    RecoveryFixture withReachableManagers(int reachable, int total) {
+    public RecoveryFixture withReachableManagers(int reachable, int total) {
         nodes.clear();
         IntStream.rangeClosed(1, total).forEach(n -> nodes.add(WorldBuilder.manager(n, n <= reachable)));
         builder.stopReports("a2").stopReports("a3").withLeader(nodes.toArray(SwarmNode[]::new));
@@ -211,18 +211,18 @@ final class RecoveryFixture {
         return this;
     }
 
-    RecoveryFixture force() {
+    public RecoveryFixture force() {
         return force(Result.SUCCESS);
     }
 
-    RecoveryFixture force(Result forceResult) {
+    public RecoveryFixture force(Result forceResult) {
         return force(forceResult, TYPICAL_FORCE_DURATION);
     }
 
     /**
      * Records a forced recovery after the loss of m2 and m3. Whatever its recorded result, m1 is then the only manager.
      */
-    RecoveryFixture force(Result forceResult, Duration duration) {
+    public RecoveryFixture force(Result forceResult, Duration duration) {
         recordForce(forceResult, duration);
         // The forced recovery restarts the gossip and stops the local task. The new leader has no heartbeats from m2
         // and m3.
@@ -232,7 +232,7 @@ final class RecoveryFixture {
     }
 
     /** Only writes the forced recovery to the journal, while there is no leader. */
-    RecoveryFixture recordForce(Result forceResult, Duration duration) {
+    public RecoveryFixture recordForce(Result forceResult, Duration duration) {
         builder.withDocker(SwarmState.NO_LEADER).runRound();
         Set<String> lostNodes = Set.of("m2", "m3");
         Set<String> stoppedTasks = Set.of("t1");
@@ -293,7 +293,7 @@ final class RecoveryFixture {
     }
 
     /** Returns the executed actions with their details, for example {@code snapshot; activate host1}. */
-    String actionLog() {
+    public String actionLog() {
         return String.join(
                 "; ",
                 executed.stream()
@@ -302,18 +302,18 @@ final class RecoveryFixture {
     }
 
     /** Brings all managers back, moves the task of "web" to m2, and runs for two minutes. */
-    RecoveryFixture moveTaskToReturnedManager() {
+    public RecoveryFixture moveTaskToReturnedManager() {
         tasks.set(0, webTask("t2").nodeId("m2").updatedAt(now()).build());
         return withReachableManagers(3).runSeconds(120);
     }
 
-    RecoveryFixture switchToObservePolicy() {
+    public RecoveryFixture switchToObservePolicy() {
         builder.withPolicy(RecoveryPolicy.OBSERVE);
         return this;
     }
 
     /** Runs one reconciliation round per second, and executes the first planned action of each round. */
-    RecoveryFixture runSeconds(int seconds) {
+    public RecoveryFixture runSeconds(int seconds) {
         for (int i = 0; i < seconds; i++) {
             findAction(builder.runRound()).ifPresent(this::execute);
             builder.advanceClock(Duration.ofSeconds(1));
@@ -357,7 +357,7 @@ final class RecoveryFixture {
     }
 
     /** Replaces the daemon process, which gets a new run id, gossip name and load balancer. */
-    RecoveryFixture restartDaemon() {
+    public RecoveryFixture restartDaemon() {
         gossipName = "restarted";
         loadBalancerCreated = now();
         builder.stub(
@@ -367,21 +367,21 @@ final class RecoveryFixture {
         return this;
     }
 
-    Instant now() {
+    public Instant now() {
         return builder.world().now().wall();
     }
 
-    long count(Action action) {
+    public long count(Action action) {
         return executed.stream().filter(act -> act.action() == action).count();
     }
 
     /** Returns the kind and the reason of the rule's current plan, for example {@code refuse cannot-restart}. */
-    String plan(Rules rule) {
+    public String plan(Rules rule) {
         Plan plan = builder.plan(rule);
         return plan.kind() + " " + plan.reasonLabel();
     }
 
-    ServiceHealth health() {
+    public ServiceHealth health() {
         return ServiceHealth.of(builder.runRound().world()).orElseThrow();
     }
 }

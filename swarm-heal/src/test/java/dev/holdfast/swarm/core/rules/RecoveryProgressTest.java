@@ -2,9 +2,6 @@ package dev.holdfast.swarm.core.rules;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.agent.findings.Finding;
-import dev.holdfast.agent.findings.FindingCode;
-import dev.holdfast.agent.findings.swarm.Findings;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.recovery.Recovery.Phase;
@@ -16,7 +13,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Tests how a recovery is described to the operator, and that the findings agree with that description. */
+/** Tests how a recovery is described to the operator. */
 class RecoveryProgressTest {
     private RecoveryFixture host = new RecoveryFixture();
 
@@ -61,7 +58,7 @@ class RecoveryProgressTest {
     void isBlockedIfTheRestartIsLeftToTheOperator() {
         host = new RecoveryFixture(List.of()).force().runSeconds(70);
 
-        assertProgress(Phase.RESTART, State.BLOCKED, FindingCode.RECOVERY_INCOMPLETE);
+        assertProgress(Phase.RESTART, State.BLOCKED);
         assertThat(progress().detail().orElseThrow()).endsWith("(no command is set in swarm.heal.restart-docker)");
     }
 
@@ -70,10 +67,10 @@ class RecoveryProgressTest {
         host.force().actionResult = Result.FAILURE;
 
         host.runSeconds(5);
-        assertProgress(Phase.HOLD, State.NORMAL, FindingCode.RECOVERY_IN_PROGRESS);
+        assertProgress(Phase.HOLD, State.NORMAL);
 
         host.runSeconds(15);
-        assertProgress(Phase.HOLD, State.BLOCKED, FindingCode.RECOVERY_INCOMPLETE);
+        assertProgress(Phase.HOLD, State.BLOCKED);
     }
 
     @Test
@@ -81,10 +78,10 @@ class RecoveryProgressTest {
         host.recordForce(Result.SUCCESS, Duration.ofSeconds(9)).builder.withDocker(SwarmState.NO_LEADER);
 
         host.runSeconds(10);
-        assertProgress(Phase.FORCE, State.NORMAL, FindingCode.RECOVERY_IN_PROGRESS);
+        assertProgress(Phase.FORCE, State.NORMAL);
 
         host.runSeconds(180);
-        assertProgress(Phase.FORCE, State.BLOCKED, FindingCode.RECOVERY_INCOMPLETE);
+        assertProgress(Phase.FORCE, State.BLOCKED);
         assertThat(progress().detail())
                 .contains("there has been no progress for 3 minutes, and Docker reports no leader");
     }
@@ -93,7 +90,7 @@ class RecoveryProgressTest {
     void hasFailedUntilThereIsALeaderAgain() {
         host.recordForce(Result.FAILURE, Duration.ofSeconds(9)).runSeconds(1);
 
-        assertProgress(Phase.FORCE, State.FAILED, FindingCode.RECOVERY_FAILED);
+        assertProgress(Phase.FORCE, State.FAILED);
         assertThat(progress().hasForced()).isFalse();
         assertThat(host.withReachableManagers(3)
                         .runSeconds(20)
@@ -107,17 +104,9 @@ class RecoveryProgressTest {
         return host.builder.runRound().recovery().orElseThrow();
     }
 
-    private void assertProgress(Phase phase, State state, FindingCode finding) {
+    private void assertProgress(Phase phase, State state) {
         assertThat(progress())
                 .extracting(RecoveryProgress::phase, RecoveryProgress::state)
                 .containsExactly(phase, state);
-        assertThat(Findings.of(host.builder.runRound(), "m1"))
-                .extracting(Finding::code)
-                .filteredOn(
-                        List.of(
-                                FindingCode.RECOVERY_IN_PROGRESS,
-                                FindingCode.RECOVERY_INCOMPLETE,
-                                FindingCode.RECOVERY_FAILED)::contains)
-                .containsExactly(finding);
     }
 }

@@ -2,9 +2,6 @@ package dev.holdfast.swarm.core.rules;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.agent.findings.Finding;
-import dev.holdfast.agent.findings.FindingCode;
-import dev.holdfast.agent.findings.swarm.Findings;
 import dev.holdfast.swarm.core.NodeBuilder;
 import dev.holdfast.swarm.core.SnapshotBuilder;
 import dev.holdfast.swarm.core.TaskBuilder;
@@ -101,7 +98,6 @@ class RecoveryTest {
 
         assertThat(host.withReachableManagers(3).runSeconds(200).actionLog()).isEqualTo(actions);
         assertThat(host.builder.world().history().entries().getFirst().result()).isEqualTo(result);
-        assertThat(findingCodes(host)).doesNotContain(FindingCode.REPAIR_BLOCKED);
     }
 
     @Test
@@ -111,8 +107,6 @@ class RecoveryTest {
 
         assertThat(host.withReachableManagers(3).runSeconds(200).actionLog()).isEmpty();
         assertThat(host.plan(Rules.RECOVER)).isEqualTo("refuse result-unknown");
-        assertThat(findingCodes(host)).contains(FindingCode.RECOVERY_INCOMPLETE);
-        assertThat(findingCodes(host.restartDaemon().runSeconds(10))).doesNotContain(FindingCode.RECOVERY_INCOMPLETE);
     }
 
     @Test
@@ -441,31 +435,6 @@ class RecoveryTest {
         host.force().runSeconds(10);
         host.proxy = RecoveryFixture.proxyContainer(/* running= */ false, /* startedAt= */ host.now());
         assertThat(host.runSeconds(60).actionLog()).isEqualTo(FULL_RECOVERY);
-    }
-
-    @Test
-    void reportsNoPendingRestartAfterFullRecovery() {
-        assertThat(findingCodes(host.force().runSeconds(120)))
-                .doesNotContain(FindingCode.RESTART_PENDING, FindingCode.REPAIR_BLOCKED);
-    }
-
-    @Test
-    void reportsARestartThatIsLeftToTheOperatorUntilItIsDone() {
-        RecoveryFixture withoutRestartCommand =
-                new RecoveryFixture(List.of()).force().runSeconds(70);
-        assertThat(findingCodes(withoutRestartCommand)).contains(FindingCode.RECOVERY_INCOMPLETE);
-        // The warning must outlast both the return of the managers and the recovery itself.
-        withoutRestartCommand.moveTaskToReturnedManager();
-        withoutRestartCommand.builder.advanceClock(Duration.ofDays(3));
-        assertThat(findingCodes(withoutRestartCommand.runSeconds(60))).contains(FindingCode.RESTART_PENDING);
-        assertThat(findingCodes(withoutRestartCommand.restartDaemon().runSeconds(30)))
-                .doesNotContain(FindingCode.RESTART_PENDING);
-    }
-
-    private static List<FindingCode> findingCodes(RecoveryFixture host) {
-        return Findings.of(host.builder.runRound(), "m1").stream()
-                .map(Finding::code)
-                .toList();
     }
 
     @Test

@@ -5,11 +5,8 @@ import static dev.holdfast.swarm.core.NodeBuilder.manager;
 import static dev.holdfast.swarm.core.NodeBuilder.unreachable;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.holdfast.agent.findings.Finding;
-import dev.holdfast.agent.findings.swarm.Findings;
 import dev.holdfast.swarm.core.NodeBuilder;
 import dev.holdfast.swarm.core.SnapshotBuilder;
-import dev.holdfast.swarm.core.WorldBuilder;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.Availability;
 import dev.holdfast.swarm.core.cluster.ClusterFacts;
@@ -45,189 +42,26 @@ import dev.holdfast.swarm.core.world.actions.ActionHistory;
 import dev.holdfast.swarm.core.world.queries.Query;
 import dev.holdfast.swarm.core.world.queries.StorageStatus;
 import java.net.InetAddress;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/**
- * Tests when a manager that has dropped out of its Swarm leaves and joins again, and when it is left alone. The agent
- * under test runs on m1, which gets the new node id m9 if it rejoins. Agent a2 runs on the leader m2, and reports how
- * that leader lists m1 (its <em>status</em>). By default a2 agrees to readmit m1, and neither side has any services.
- *
- * <p>The epoch is the number of forced recoveries. A fork is a copy of the Raft state that is still in use after
- * another manager has forced a new cluster.
- */
-class RejoinRuleTest {
-    /** The plans that these tests expect, each with the labels of its kind, optional target and reason. */
-    enum Decision {
-        STAY_HEALTHY("nothing-to-do nothing-to-repair"),
-        STAY_REACHED_BY_LEADER("nothing-to-do reachable-from-leader"),
-        STAY_WORKER("nothing-to-do never-a-manager"),
-        STAY_OUT_ON_PURPOSE("nothing-to-do removed-by-operator"),
-        STAY_DOCKER_NOT_READY("nothing-to-do docker-not-ready"),
-        WAIT_FOR_GRACE_PERIOD("wait grace"),
-        WAIT_FOR_BACKOFF("wait backoff"),
-        WAIT_FOR_DOCKER("wait rejoining"),
-        LEAVE_OUTSIDE_RAFT("leave manager-not-in-raft"),
-        LEAVE_EVICTED_BY_FORCE("leave evicted"),
-        LEAVE_BROKEN_NODE("leave error"),
-        LEAVE_OLDER_FORK("leave split-brain-stale"),
-        LEAVE_AFTER_LOST_TIE("leave split-brain-both-forced"),
-        LEAVE_FOR_NEW_ADDRESS("leave address-changed"),
-        ONLY_REPORT_LEAVE("would-leave manager-not-in-raft"),
-        REFUSE_NO_PEER_CHANNEL("refuse peer-channel-missing"),
-        REFUSE_NO_AGENT_WITH_LEADER("refuse no-peer-sees-leader"),
-        REFUSE_NO_NODE_ID_AND_NO_LEADER("refuse node-id-lost"),
-        REFUSE_CLOCK_WRONG("refuse clock-wrong"),
-        REFUSE_EQUAL_EPOCHS("refuse split-brain-tied"),
-        REFUSE_FORK_HAS_QUORUM("refuse split-brain-has-quorum"),
-        REFUSE_OBJECTS_WOULD_BE_LOST("refuse objects-would-be-lost"),
-        REFUSE_OBJECTS_UNKNOWN("refuse inventory-unknown"),
-        REFUSE_NOT_READMITTED("refuse rejoin-rejected"),
-        REFUSE_TOKEN_ROTATED("refuse join-token-rotated"),
-        REFUSE_REJOIN_OFF("refuse rejoin-disabled"),
-        REFUSE_OLD_TASK_RUNS("refuse join-awaits-old-tasks"),
-        STOP_OLD_TASK("stop-container c1 join-awaits-old-tasks"),
-        JOIN("join rejoining"),
-        ABORT_JOIN("abort-join rejoining"),
-        COPY_LABELS("label m9 rejoining"),
-        ATTACH_DELETED_CONTAINER("attach web gone rejoining"),
-        ATTACH_PROXY_CONTAINER("attach web proxy rejoining"),
-        END_REJOIN("end-rejoin rejoining");
-
-        private final String summary;
-
-        Decision(String summary) {
-            this.summary = summary;
-        }
-
-        static Decision of(Plan plan) {
-            String actual = RuleFixtures.summarize(plan);
-            return Stream.of(values())
-                    .filter(decision -> decision.summary.equals(actual))
-                    .findFirst()
-                    .orElseThrow(() -> new AssertionError("unexpected plan: " + actual));
-        }
-
-        boolean isLeave() {
-            return summary.startsWith("leave");
-        }
-    }
-
-    /** How long Docker gets to recover by itself before the node leaves. */
-    private static final int GRACE_SECONDS = 120;
-
-    private static final int WELL_PAST_GRACE = GRACE_SECONDS + 80;
+/** Tests when a manager that has dropped out of its Swarm leaves and joins again, and when it is left alone. */
+class RejoinRuleTest extends RejoinFixture {
     /** How long Docker gets to complete a leave or a join. */
     private static final int DOCKER_TIMEOUT_SECONDS = 120;
 
     private static final int TEN_MINUTES = 600;
     private static final int MAX_LEAVES_PER_HOUR = 3;
-
-    private static final SwarmInventory NO_OBJECTS = new SwarmInventory(List.of());
     private static final SwarmInventory WEB_SERVICE =
             new SwarmInventory(List.of(new SwarmInventory.Item("service", "s1", "web", "")));
 
-    private final List<Query.RequestReadmission> readmissionRequests = new ArrayList<>();
-    private Optional<Plan> readmissionRefusal = Optional.empty();
-    private final WorldBuilder builder = RuleFixtures.worldWithoutServices()
-            .stub(new Query.GetNodeSetup(), new ApiReply.Ok<>(NodeSetup.DEFAULTS))
-            .stub(new Query.FindReplacementAddress(Optional.of("10.0.0.1")), Optional.empty())
-            .stub(new Query.ListSwarmObjects(), new ApiReply.Ok<>(NO_OBJECTS))
-            .stub(
-                    new Query.AskPeer("a2", new PeerRequest.Inventory()),
-                    new PeerReply.Inventory(Optional.of("cluster"), NO_OBJECTS))
-            .addSensor(this::answerReadmission);
-
-    private Object answerReadmission(Query<?> query) {
-        if (query instanceof Query.RequestReadmission request) {
-            readmissionRequests.add(request);
-            return readmissionRefusal;
-        }
-        return null;
-    }
-
-    private void givenNode(SwarmState state, Kind status) {
-        givenNode(state, status, /* ownEpoch= */ 0, /* peerEpoch= */ 0);
-    }
-
-    /** Starts m1 as a healthy manager, and then puts it into the given state. With a leader, m1 leads its own fork. */
-    private void givenNode(SwarmState state, Kind status, long ownEpoch, long peerEpoch) {
-        builder.receiveReports(
-                        new ManagerReportBuilder(2).leader("m2").epoch(ownEpoch).build())
-                .withLeader(manager(1), leader(2))
-                .runSeconds(2);
-        assertThat(builder.world()
-                        .persistentState()
-                        .nodeRoles()
-                        .ownNode()
-                        .orElseThrow()
-                        .epoch())
-                .isEqualTo(ownEpoch);
-        builder.receiveReports(
-                new ManagerReportBuilder(2).leader("m2").epoch(peerEpoch).build());
-        stubStatus("a2", status);
-        if (state == SwarmState.HAS_LEADER) {
-            builder.withLeader(leader(1));
-        } else {
-            builder.withDocker(state);
-        }
-    }
-
-    /** Sets how the agent's leader lists m1. A null status, from an empty table cell, means that no reply arrives. */
-    private void stubStatus(String agent, Kind status) {
-        if (status == null) {
-            stubReply(agent, new PeerReply.NoAnswer(""));
-        } else {
-            stubReply(
-                    agent,
-                    new PeerReply.Standing(Optional.of("cluster"), new NodeStatus(status, /* demoted= */ false)));
-        }
-    }
-
-    private void stubReply(String agent, PeerReply reply) {
-        builder.stub(new Query.AskPeer(agent, new PeerRequest.Standing("m1")), reply);
-    }
-
     private void setDockerState(SwarmState state, String nodeId) {
         builder.withDocker(new SnapshotBuilder(state).nodeId(nodeId).build());
-    }
-
-    private void setDockerStateWithoutNodeId(SwarmState state) {
-        builder.withDocker(new SnapshotBuilder(state).build());
-    }
-
-    /** Lets the time pass, and returns the rule's decision. */
-    private Decision decideAfterSeconds(int seconds) {
-        return Decision.of(builder.runSeconds(seconds).plan(Rules.REJOIN));
-    }
-
-    /** Asserts the current decision, records its action with the given result, and returns the operation. */
-    private Operation execute(Decision expected, Result result) {
-        assertThat(decideAfterSeconds(0)).isEqualTo(expected);
-        Plan.Act act = (Plan.Act) builder.plan(Rules.REJOIN);
-        builder.recordAction(act, result);
-        return act.operation();
-    }
-
-    private Operation.Join executeJoin(Result result) {
-        return (Operation.Join) execute(Decision.JOIN, result);
-    }
-
-    private void leaveSwarm(Result result) {
-        givenNode(SwarmState.WORKER, Kind.MANAGER_NOT_IN_RAFT, /* ownEpoch= */ 0, /* peerEpoch= */ 1);
-        builder.runSeconds(GRACE_SECONDS);
-        execute(Decision.LEAVE_OUTSIDE_RAFT, result);
-        setDockerStateWithoutNodeId(SwarmState.INACTIVE);
-        // Docker needs this time to remove the overlay networks of the old tasks.
-        assertThat(decideAfterSeconds(3)).isEqualTo(Decision.WAIT_FOR_DOCKER);
-        builder.runSeconds(1);
     }
 
     // Whether the node has dropped out.
@@ -597,19 +431,6 @@ class RejoinRuleTest {
     }
 
     @Test
-    void reportsRotatedJoinTokenWithRepairCommands() {
-        givenNode(SwarmState.BROKEN, Kind.UNREACHABLE);
-        readmissionRefusal = Optional.of(new Plan.Refuse(Reason.JOIN_TOKEN_ROTATED));
-        assertThat(decideAfterSeconds(WELL_PAST_GRACE)).isEqualTo(Decision.REFUSE_TOKEN_ROTATED);
-        assertThat(Findings.of(builder.runRound(), "a1"))
-                .filteredOn(finding -> finding.text().contains("rotated"))
-                .singleElement()
-                .extracting(finding -> String.join("\n", finding.remedy()))
-                .asString()
-                .contains("docker swarm join-token manager");
-    }
-
-    @Test
     void resetsGracePeriodIfNodeRejoinsByItself() {
         givenNode(SwarmState.WORKER, Kind.MANAGER_NOT_IN_RAFT);
         builder.runSeconds(GRACE_SECONDS - 20);
@@ -695,49 +516,6 @@ class RejoinRuleTest {
         assertThat(attach(Result.SUCCESS)).isEqualTo(fixed);
         execute(Decision.END_REJOIN, Result.SUCCESS);
         assertThat(LostAddresses.pollRequest(builder.world())).isEmpty();
-    }
-
-    @Test
-    void reconnectsWithoutRefusedAddressAndReportsThatUntilItIsRestored() {
-        NetworkAttachment fixed = rejoinWithFixedAddress();
-        builder.runSeconds(120);
-        assertThat(attach(Result.FAILURE)).isEqualTo(fixed);
-        assertThat(attach(Result.FAILURE)).isEqualTo(fixed);
-        assertThat(attach(Result.SUCCESS)).isEqualTo(fixed.withoutFixedAddresses());
-        execute(Decision.END_REJOIN, Result.SUCCESS);
-
-        stubAttachment(fixed.withoutFixedAddresses());
-        assertThat(Findings.of(builder.runSeconds(30).runRound(), "a"))
-                .extracting(Finding::title)
-                .contains("The container proxy on a has lost its fixed IP address");
-        stubAttachment(fixed);
-        assertThat(LostAddresses.find(builder.runSeconds(31).world())).isEmpty();
-    }
-
-    /** Rejoins up to the reconnection of the container. The Swarm still lists the old node m1. */
-    private NetworkAttachment rejoinWithFixedAddress() {
-        NetworkAttachment fixed = new NetworkAttachment(
-                "proxy", "web", List.of("front"), Optional.of("10.7.0.9"), Optional.empty(), Optional.of("{}"));
-        stubAttachment(fixed);
-        leaveSwarm(Result.SUCCESS);
-        executeJoin(Result.SUCCESS);
-        builder.withDocker(new SnapshotBuilder(SwarmState.HAS_LEADER)
-                .nodeId("m9")
-                .nodes(List.of(new NodeBuilder(1).build(), leader(2)))
-                .build());
-        execute(Decision.COPY_LABELS, Result.SUCCESS);
-        return fixed;
-    }
-
-    private void stubAttachment(NetworkAttachment attachment) {
-        builder.stub(
-                new Query.GetNodeSetup(),
-                new ApiReply.Ok<>(new NodeSetup(NodeAddresses.DEFAULTS, List.of(attachment))));
-    }
-
-    private NetworkAttachment attach(Result result) {
-        builder.runSeconds(5);
-        return ((Operation.Attach) execute(Decision.ATTACH_PROXY_CONTAINER, result)).attachment();
     }
 
     @Test

@@ -17,7 +17,7 @@ import java.util.Optional;
 /**
  * Helpers that the tests of the rules share: they prepare a {@link WorldBuilder}, and summarize plans for assertions.
  */
-final class RuleFixtures {
+public final class RuleFixtures {
     private RuleFixtures() {}
 
     /** Returns the facts of the default cluster, but with another id. */
@@ -34,7 +34,7 @@ final class RuleFixtures {
     }
 
     /** Returns the container c1 of task t1, which belongs to the given service and runs on node m1. */
-    static TaskContainer localContainer(String service, boolean paused) {
+    public static TaskContainer localContainer(String service, boolean paused) {
         return new TaskContainer(
                 "c1",
                 "t1",

@@ -1,9 +1,8 @@
-package dev.holdfast.swarm.core.rules;
+package dev.holdfast.agent.findings.swarm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.agent.findings.Finding;
-import dev.holdfast.agent.findings.swarm.ServiceFindings;
 import dev.holdfast.swarm.core.ServiceBuilder;
 import dev.holdfast.swarm.core.TaskBuilder;
 import dev.holdfast.swarm.core.cluster.ApiReply;
@@ -13,6 +12,8 @@ import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.cluster.Workload;
+import dev.holdfast.swarm.core.rules.RecoveryFixture;
+import dev.holdfast.swarm.core.rules.RuleFixtures;
 import dev.holdfast.swarm.core.world.queries.Query;
 import java.util.List;
 import java.util.Map;
@@ -29,7 +30,6 @@ import org.junit.jupiter.api.Test;
  * missing or cannot be listed, and {@code service-unreachable} that a task exists but does not serve clients.
  */
 class ServiceFindingsTest {
-
     /** The checks of ports and networks pause for this long after a change of the nodes. */
     private static final int SETTLE_SECONDS = 15;
 

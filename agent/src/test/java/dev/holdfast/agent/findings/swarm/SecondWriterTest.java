@@ -1,15 +1,16 @@
-package dev.holdfast.swarm.core.data;
+package dev.holdfast.agent.findings.swarm;
 
+import static dev.holdfast.agent.findings.swarm.DataFindingsTest.findingText;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.agent.findings.Finding;
 import dev.holdfast.agent.findings.FindingCode;
 import dev.holdfast.agent.findings.RootCauses;
-import dev.holdfast.agent.findings.swarm.DataFindings;
 import dev.holdfast.swarm.core.cluster.Availability;
 import dev.holdfast.swarm.core.cluster.DataLocation;
 import dev.holdfast.swarm.core.cluster.SharedVolume;
 import dev.holdfast.swarm.core.cluster.TaskState;
+import dev.holdfast.swarm.core.data.DataFixture;
 import dev.holdfast.swarm.core.world.queries.Query;
 import java.time.Instant;
 import java.util.Map;
@@ -27,7 +28,7 @@ class SecondWriterTest {
     void withholdsTheMoveBackWhileTheOldContainerRuns() {
         swarm.runsOn("m2").poll().agentReportsData(3, DataLocation.LOCAL);
 
-        assertThat(swarm.findingText(FindingCode.DATA_LEFT_BEHIND)).isEqualTo("""
+        assertThat(findingText(swarm, FindingCode.DATA_LEFT_BEHIND)).isEqualTo("""
                 db was moved to host2 without its data. The old volume is on host3.
                 db cannot safely start on host3 while a container there is using its volume.
                 To continue without the data on host3:
@@ -38,13 +39,13 @@ class SecondWriterTest {
     void withholdsTheMoveBackWhileAnyOtherContainerUsesTheVolume() {
         DataFixture moved = new DataFixture();
         moved.runsOn("m1").poll().runsOn("m2").poll();
-        assertThat(moved.findingText(FindingCode.DATA_LEFT_BEHIND)).contains("node.hostname==host1");
+        assertThat(findingText(moved, FindingCode.DATA_LEFT_BEHIND)).contains("node.hostname==host1");
 
         var report = new SharedVolume("db", "0123456789ab", SharedVolume.State.OTHER_USER);
         moved.builder.stub(new Query.FindSharedVolumes(), Map.of(report, Instant.EPOCH));
 
-        assertThat(moved.findingText(FindingCode.DATA_LEFT_BEHIND)).doesNotContain("node.hostname==host1");
-        assertThat(moved.findingText(FindingCode.VOLUME_SHARED)).isEmpty();
+        assertThat(findingText(moved, FindingCode.DATA_LEFT_BEHIND)).doesNotContain("node.hostname==host1");
+        assertThat(findingText(moved, FindingCode.VOLUME_SHARED)).isEmpty();
     }
 
     @Test
@@ -77,7 +78,7 @@ class SecondWriterTest {
         swarm.removeTasks().addTask("m3", TaskState.SHUTDOWN, TaskState.RUNNING);
         swarm.setAvailability(3, Availability.PAUSE).poll().agentReportsData(3, DataLocation.LOCAL);
 
-        assertThat(swarm.findingText(FindingCode.DATA_HOST_UNAVAILABLE)).isEqualTo("""
+        assertThat(findingText(swarm, FindingCode.DATA_HOST_UNAVAILABLE)).isEqualTo("""
                 db is down until host3 is available. Its data is on host3.
                 db cannot safely start on host3 while a container there is using its volume.
                 Or, if host3 is permanently lost, start the service on another host without its data:
