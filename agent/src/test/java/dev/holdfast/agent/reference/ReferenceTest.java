@@ -103,7 +103,7 @@ class ReferenceTest {
                         .filter(filter)
                         .sorted(Comparator.comparing(FindingCode::label))
                         .map(finding -> List.of(
-                                linkToRunbook(finding), finding.severity().label(), javadoc("swarm-heal", finding))));
+                                linkToRunbook(finding), finding.severity().label(), javadoc("agent", finding))));
     }
 
     /** Returns the finding's code as a link to its runbook entry, or unlinked for a note, which has no entry. */

@@ -24,8 +24,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests the catalog of findings as a whole, and the way of a finding from another host to the text that is shown. */
 class FindingCatalogTest {
-    private static final Path CATALOG =
-            Path.of("../swarm-heal/src/main/java/dev/holdfast/agent/findings/FindingCode.java");
+    private static final Path CATALOG = Path.of("src/main/java/dev/holdfast/agent/findings/FindingCode.java");
 
     /** The values that {@link Finding} provides itself, or names with a constant. */
     private static final Set<String> BUILT_IN = Set.of(
