@@ -109,7 +109,7 @@ class ArchitectureTest {
         assertUsedOnlyIn("io.netty..", "..vrrp.engine..", "dev.holdfast.peer..", "..api.http..", "..api.control..");
         assertUsedOnlyIn("picocli..", "..agent.cli..");
         assertUsedOnlyIn("org.commonmark..", "..api.http..");
-        assertUsedOnlyIn("com.typesafe.config..", "dev.holdfast.config..");
+        assertUsedOnlyIn("com.typesafe.config..", "dev.holdfast.config..", "..agent.findings");
         assertUsedOnlyIn("io.micrometer..", "..monitoring.metrics..");
         assertUsedOnlyIn("io.prometheus..", "..monitoring.metrics..");
         assertUsedOnlyIn("ch.qos.logback..", "..runtime.log..");

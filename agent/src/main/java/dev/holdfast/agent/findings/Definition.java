@@ -7,7 +7,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * How a {@link FindingCode} behaves: the part of its catalog entry that is not text. An entry starts with
+ * How a {@link FindingCode} behaves, as opposed to what it says. A definition starts with
  * {@link #error}, {@link #warning} or {@link #note}, and only states where it differs from the defaults.
  *
  * @param causes what the finding can be a consequence of, in order of precedence

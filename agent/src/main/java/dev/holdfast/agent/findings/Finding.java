@@ -60,10 +60,8 @@ public record Finding(
     /** The value that makes a finding stand for several more of the same code, and lists their subjects. */
     public static final String OMITTED = "omitted";
 
-    private static final Wording OMITTED_WORDING = new Wording("""
-            title: {omittedCount} more are affected
-            detail: The finding about {example} also applies to {omitted}.
-            """);
+    private static final String FORCE_ADVICE = "forceAdvice";
+    private static final String REPAIR_ADVICE = "repairAdvice";
 
     /** What detection and triage have established about a finding. */
     public enum Mark {
@@ -279,13 +277,19 @@ public record Finding(
      * Returns the steps to take, with the commands for the package installation. The list is empty if the problem
      * resolves itself. A risky procedure is only shown on the host that has measured the need for it.
      */
-    public List<String> remedy() {
+    public List<Step> steps() {
         if (marks.contains(Mark.NO_REMEDY)) {
             return List.of();
         }
-        return (remote() ? summarizeProcedure() : Optional.<List<String>>empty())
-                .orElseGet(
-                        () -> render(Part.STEP).stream().flatMap(String::lines).toList());
+        if (remote() && isRiskyProcedure()) {
+            return List.of(summary());
+        }
+        return wording().steps(this::lookUp, this::stepsToInsert);
+    }
+
+    /** Returns the {@link #steps} as lines of text. */
+    public List<String> remedy() {
+        return steps().stream().map(Step::line).toList();
     }
 
     /**
@@ -295,19 +299,38 @@ public record Finding(
     public List<String> remedyForNotification() {
         List<String> steps = remedy();
         // A single step cannot be interrupted halfway, so it is safe to send as it is.
-        return steps.size() > 1 ? summarizeProcedure().orElse(steps) : steps;
+        return steps.size() > 1 && isRiskyProcedure() ? List.of(summary().line()) : steps;
     }
 
-    private Optional<List<String>> summarizeProcedure() {
-        return Optional.of(render(Part.SUMMARY))
-                .filter(summary -> !summary.isEmpty())
-                .map(summary -> List.of(String.join(" ", summary) + " For details, run holdfast status"
-                        + host.map(name -> " on " + Wording.forShell(name, "host"))
-                                .orElse("") + "."));
+    private boolean isRiskyProcedure() {
+        return !render(Part.SUMMARY).isEmpty();
+    }
+
+    private Step summary() {
+        String where = host.map(name -> " on " + Wording.forShell(name, "host")).orElse("");
+        return new Step(
+                String.join(" ", render(Part.SUMMARY)) + " For details, run `holdfast status`" + where + ".", "", "");
     }
 
     private List<String> render(Part part) {
-        return (values.containsKey(OMITTED) ? OMITTED_WORDING : code.wording()).render(part, this::lookUp);
+        return wording().render(part, this::lookUp);
+    }
+
+    private Wording wording() {
+        return values.containsKey(OMITTED) ? Catalog.wording("omitted.conf") : Catalog.wording(code);
+    }
+
+    private List<Step> stepsToInsert(String name) {
+        return switch (name) {
+            case FORCE_ADVICE -> reason().map(Advice.FORCE::stepsFor).orElse(List.of());
+            case REPAIR_ADVICE -> reason().map(Advice.REPAIR::stepsFor).orElse(List.of());
+            case COMMANDS ->
+                itemsOf(COMMANDS).stream()
+                        .flatMap(String::lines)
+                        .map(Step::ofShell)
+                        .toList();
+            default -> throw new IllegalArgumentException("the catalog inserts unknown steps: " + name);
+        };
     }
 
     /** Returns the items of a value. Some names stand for what is known about every finding. */
@@ -317,9 +340,7 @@ public record Finding(
             case "host" -> host.map(List::of).orElseGet(() -> itemsOf(name));
             case "remote" -> remote() ? List.of(name) : List.of();
             case "outage" -> outage() ? List.of(name) : List.of();
-            case Advice.FOR_FORCE -> reason().flatMap(Advice::forForce).stream().toList();
-            case Advice.FOR_REPAIR ->
-                reason().flatMap(Advice::forRepair).stream().toList();
+            case FORCE_ADVICE, REPAIR_ADVICE -> stepsToInsert(name).isEmpty() ? List.of() : List.of(name);
             default -> itemsOf(name);
         };
     }

@@ -1,37 +1,50 @@
 package dev.holdfast.agent.findings;
 
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigException;
+import com.typesafe.config.ConfigList;
+import com.typesafe.config.ConfigObject;
+import com.typesafe.config.ConfigValue;
 import dev.holdfast.swarm.core.cluster.Excerpt;
 import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 
 /**
- * The text of a catalog entry, into which the values of a {@link Finding} are filled. For example:
+ * The message of a catalog entry, into which the values of a {@link Finding} are filled. For example:
  *
  * <pre>
- * title: {subject} cannot reach {hosts|and}
- * detail if since: The last reply arrived at {since}.
- * step each hosts: ping {hosts}
+ * title = "{subject} cannot reach {hosts|and}"
+ * detail = { if = since, text = "The last reply arrived at {since}." }
+ * steps = [
+ *   "Check the network."
+ *   { each = hosts, command = "ping {hosts}", comment = "on {subject}" }
+ * ]
+ * variants = [{ when = isolated, title = "{subject} is isolated", steps = [] }]
  * </pre>
  *
- * With the subject cube01, the hosts cube02 and cube03, and no value for {@code since}, this yields the title "cube01
- * cannot reach cube02 and cube03", no detail, and one ping command for each of the two hosts.
+ * Each {@link Part} is a line or a list of lines, and a string is short for a line that only has a {@code text}. With
+ * {@code if} or {@code unless}, a line depends on whether the finding has that value. {@code each} repeats it for each
+ * item of that list, together with the corresponding items of other lists. A {@link Step} can also have a
+ * {@code command} and a {@code comment}, or it can {@code insert} the steps of {@code forceAdvice},
+ * {@code repairAdvice} or {@code commands}. Commands are written for the package installation.
  *
- * <p>Each line of an entry has the form {@code PART: TEXT}, where the part is one of {@link Part}. Before the colon,
- * {@code if NAME} or {@code unless NAME} makes the line depend on whether the finding has that value, and
- * {@code each NAME} repeats the line for each item of that list, together with the corresponding items of other lists.
- * The line {@code when NAME:} begins a variant for findings that have that value. Only the first variant that applies is
- * used. It replaces the parts that it mentions, and a part with an empty text removes the default one.
+ * <p>The first variant whose {@code when} value the finding has replaces the parts that it mentions.
  *
- * <p>The text may contain these placeholders:
+ * <p>Besides the values that the detecting code has added, there are the {@code subject}, the {@code host} that
+ * reported the finding, and the flags {@code remote} and {@code outage}. A line may contain these placeholders:
  *
  * <ul>
  *   <li><code>{name}</code> is a value, or a list with commas. A missing value appears as {@code NAME}.
@@ -42,14 +55,14 @@ import java.util.stream.Stream;
  * </ul>
  */
 final class Wording {
-    /** The parts of the text. */
+    /** The parts of a message, whose keys in an entry are their names in lowercase. */
     enum Part {
         /** A short statement without a final period that makes sense on any host. The first line that applies wins. */
         TITLE,
         /** The sentences that follow the title. */
         DETAIL,
-        /** One step of the remedy: an instruction, or a command with an optional comment. */
-        STEP,
+        /** The remedy. */
+        STEPS,
         /** What replaces a risky procedure wherever it is read late, or on another host; see {@link Finding#remedy}. */
         SUMMARY,
         /** The title of the notification while a lost quorum is not recovered unless a person acts. */
@@ -60,11 +73,7 @@ final class Wording {
         RESOLVED
     }
 
-    private static final String DEFAULT_VARIANT = "";
-
-    private static final Pattern LINE =
-            Pattern.compile("(?<part>\\w+)(?: (?<keyword>if|unless|each) (?<name>\\w+))?: ?(?<text>.*)");
-    private static final Pattern VARIANT = Pattern.compile("when (\\w+):");
+    private static final Set<String> LINE_KEYS = Set.of("if", "unless", "each", "text", "command", "comment", "insert");
 
     /** This includes the preceding space, which must disappear together with an option that has no items. */
     private static final Pattern PLACEHOLDER =
@@ -78,72 +87,126 @@ final class Wording {
     /** An argument that needs quotes, but that could not start a command or an expansion even without them. */
     private static final Pattern QUOTABLE = Pattern.compile("[\\p{L}\\w/\\[][\\p{L}\\w/.:,=@%+\\[\\] -]{0,254}");
 
-    /** The values that are steps themselves. They never come from another host; see {@link Finding#asRemote}. */
-    private static final List<String> TRUSTED = List.of(Finding.COMMANDS, Advice.FOR_FORCE, Advice.FOR_REPAIR);
-
     /** These limits bound the text for a finding from another host. */
     private static final int MAX_LINES = 50;
 
     private static final int MAX_LINE_LENGTH = 3_000;
 
-    /** One line of an entry. The keyword and its name are empty if the line has no condition. */
-    private record Line(String variant, Part part, String keyword, String name, String text) {}
-
-    private final List<Line> lines = new ArrayList<>();
-
-    /**
-     * Parses the text of an entry.
-     *
-     * @throws IllegalArgumentException if a line is malformed
-     */
-    Wording(String entry) {
-        String variant = DEFAULT_VARIANT;
-        for (String text : entry.lines().filter(line -> !line.isBlank()).toList()) {
-            Matcher header = VARIANT.matcher(text);
-            Matcher line = LINE.matcher(text);
-            if (header.matches()) {
-                variant = header.group(1);
-            } else if (line.matches()) {
-                Part part = Part.valueOf(line.group("part").toUpperCase(Locale.ROOT));
-                lines.add(new Line(variant, part, group(line, "keyword"), group(line, "name"), line.group("text")));
-            } else {
-                throw new IllegalArgumentException("expected 'PART [if|unless|each NAME]: TEXT', but found: " + text);
+    /** One line of a part, with the keys that its entry gives it. */
+    private record Line(Map<String, String> fields) {
+        static Line of(ConfigValue value) {
+            if (!(value instanceof ConfigObject object)) {
+                return new Line(Map.of("text", value.unwrapped().toString()));
             }
+            if (!LINE_KEYS.containsAll(object.keySet())) {
+                throw new ConfigException.BadValue(
+                        value.origin(), String.join(", ", new TreeSet<>(object.keySet())), "unknown key");
+            }
+            return new Line(object.keySet().stream().collect(Collectors.toMap(key -> key, object.toConfig()::getString)));
+        }
+
+        String get(String key) {
+            return fields.getOrDefault(key, "");
+        }
+
+        /** Returns the values for each time that the line is shown. */
+        List<Values> occurrences(Values values) {
+            if (fields.containsKey("each")) {
+                return IntStream.range(0, values.count(get("each")))
+                        .<Values>mapToObj(index -> name -> itemAt(index, values.itemsOf(name)))
+                        .toList();
+            }
+            if (fields.containsKey("if") && values.count(get("if")) == 0) {
+                return List.of();
+            }
+            if (fields.containsKey("unless") && values.count(get("unless")) > 0) {
+                return List.of();
+            }
+            return List.of(values);
         }
     }
 
-    /** Returns the lines of one part. {@code values} returns the items of a value, or none if it is missing. */
-    List<String> render(Part part, Function<String, List<String>> values) {
-        String variant = lines.stream()
-                .map(Line::variant)
-                .filter(name -> !values.apply(name).isEmpty())
-                .findFirst()
-                .orElse(DEFAULT_VARIANT);
-        List<Line> ofVariant = linesOf(variant, part);
-        List<Line> chosen = ofVariant.isEmpty() ? linesOf(DEFAULT_VARIANT, part) : ofVariant;
-        return chosen.stream()
-                .flatMap(line -> expand(line, values))
+    /** The values of a finding. */
+    interface Values {
+        /** Returns the items of a value, or none if the finding does not have it. */
+        List<String> itemsOf(String name);
+
+        default int count(String name) {
+            return Excerpt.withoutRemainder(itemsOf(name)).size();
+        }
+
+        /** Returns a view of the values that is safe to use in a remedy; see {@link Wording#forShell}. */
+        default Values forRemedy() {
+            return name -> Excerpt.withoutRemainder(itemsOf(name)).stream()
+                    .map(item -> forShell(item, name))
+                    .toList();
+        }
+    }
+
+    private final Map<Part, List<Line>> defaults;
+    private final Map<String, Map<Part, List<Line>>> variants = new LinkedHashMap<>();
+
+    Wording(Config entry) {
+        defaults = readParts(entry);
+        if (entry.hasPath("variants")) {
+            entry.getConfigList("variants").forEach(variant -> variants.put(variant.getString("when"), readParts(variant)));
+        }
+    }
+
+    private static Map<Part, List<Line>> readParts(Config message) {
+        Map<Part, List<Line>> parts = new EnumMap<>(Part.class);
+        for (Part part : Part.values()) {
+            ConfigValue value = message.root().get(part.name().toLowerCase(Locale.ROOT));
+            if (value != null) {
+                List<ConfigValue> lines = value instanceof ConfigList list ? list : List.of(value);
+                parts.put(part, lines.stream().map(Line::of).toList());
+            }
+        }
+        return parts;
+    }
+
+    /** Returns the lines of a part other than the steps. */
+    List<String> render(Part part, Values values) {
+        Values shown = part == Part.SUMMARY ? values.forRemedy() : values;
+        return linesOf(part, values).stream()
+                .flatMap(line -> line.occurrences(shown).stream().map(items -> fill(line.get("text"), items)))
                 .filter(text -> !text.isEmpty())
                 .limit(MAX_LINES)
-                .map(text -> text.length() <= MAX_LINE_LENGTH ? text : text.substring(0, MAX_LINE_LENGTH) + "...")
                 .toList();
     }
 
-    private List<Line> linesOf(String variant, Part part) {
-        return lines.stream()
-                .filter(line -> line.variant().equals(variant) && line.part() == part)
-                .toList();
+    /**
+     * Returns the steps of the remedy.
+     *
+     * @param insertions returns the steps that a line inserts, by name. They must not come from another host
+     */
+    List<Step> steps(Values values, Function<String, List<Step>> insertions) {
+        List<Step> steps = new ArrayList<>();
+        for (Line line : linesOf(Part.STEPS, values)) {
+            for (Values items : line.occurrences(values.forRemedy())) {
+                String comment = fill(line.get("comment"), items);
+                if (line.get("insert").isEmpty()) {
+                    steps.add(new Step(fill(line.get("text"), items), fill(line.get("command"), items), comment));
+                    continue;
+                }
+                List<Step> inserted = insertions.apply(line.get("insert"));
+                if (!inserted.isEmpty()) {
+                    steps.addAll(inserted.subList(0, inserted.size() - 1));
+                    steps.add(inserted.getLast().withComment(comment));
+                }
+            }
+        }
+        return steps.stream().limit(MAX_LINES).toList();
     }
 
-    private static Stream<String> expand(Line line, Function<String, List<String>> values) {
-        int count = Excerpt.withoutRemainder(values.apply(line.name())).size();
-        return switch (line.keyword()) {
-            case "each" ->
-                IntStream.range(0, count).mapToObj(index -> fill(line, name -> itemAt(index, values.apply(name))));
-            case "if" -> count > 0 ? Stream.of(fill(line, values)) : Stream.empty();
-            case "unless" -> count == 0 ? Stream.of(fill(line, values)) : Stream.empty();
-            default -> Stream.of(fill(line, values));
-        };
+    private List<Line> linesOf(Part part, Values values) {
+        List<Line> lines = defaults.getOrDefault(part, List.of());
+        for (var variant : variants.entrySet()) {
+            if (!values.itemsOf(variant.getKey()).isEmpty()) {
+                return variant.getValue().getOrDefault(part, lines);
+            }
+        }
+        return lines;
     }
 
     /** Returns one item of a list. A value with fewer items, such as the subject, is the same in every repetition. */
@@ -151,15 +214,10 @@ final class Wording {
         return index < items.size() ? List.of(items.get(index)) : items;
     }
 
-    private static String fill(Line line, Function<String, List<String>> values) {
-        return PLACEHOLDER.matcher(line.text()).replaceAll(placeholder -> {
+    private static String fill(String template, Values values) {
+        String text = PLACEHOLDER.matcher(template).replaceAll(placeholder -> {
             String name = placeholder.group("name");
-            boolean mayBePasted = line.part() == Part.STEP || line.part() == Part.SUMMARY;
-            List<String> items = mayBePasted && !TRUSTED.contains(name)
-                    ? Excerpt.withoutRemainder(values.apply(name)).stream()
-                            .map(item -> forShell(item, name))
-                            .toList()
-                    : values.apply(name);
+            List<String> items = values.itemsOf(name);
             String option = group(placeholder, "option");
             return Matcher.quoteReplacement(
                     option.isEmpty()
@@ -168,6 +226,7 @@ final class Wording {
                                     .map(item -> " " + option + " " + item)
                                     .collect(Collectors.joining()));
         });
+        return text.length() <= MAX_LINE_LENGTH ? text : text.substring(0, MAX_LINE_LENGTH) + "...";
     }
 
     /**

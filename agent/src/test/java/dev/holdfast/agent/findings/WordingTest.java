@@ -1,8 +1,9 @@
 package dev.holdfast.agent.findings;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.typesafe.config.ConfigFactory;
 import dev.holdfast.agent.findings.Wording.Part;
 import java.util.List;
 import java.util.Map;
@@ -28,50 +29,49 @@ class WordingTest {
             List.of("{one} $1"));
 
     @ParameterizedTest
-    @CsvSource(delimiterString = "=>", quoteCharacter = '"', textBlock = """
-            step: x {three} y => x a, b, c y
-            step: {three|and}, {three|or}, {three|,} => a, b and c, a, b or c, a,b,c
-            step: {one|is/are} {three|is/are} {count|is/are} => is are are
-            step: run {--add three} {--remove missing} now => run --add a --add b --add c now
-            step: use {unusedSubnet} => use UNUSED_SUBNET
-            step: run {spaced} => run 'node.labels.disk == ssd'
-            step: ipam: { subnet: {one} } {{json .State}} => ipam: { subnet: a } {{json .State}}
-            step each three: {three}:{ports} {spaced|is/are} => a:1 is / b:2 is / c:3 is
-            step if one: yes => yes
-            step unless missing: yes => yes
-            step if missing: no => ""
-            step unless one: no => ""
+    @CsvSource(delimiterString = "=>", quoteCharacter = '~', textBlock = """
+            "x {three} y" => x a, b, c y
+            "{three|and}, {three|or}, {three|,}" => a, b and c, a, b or c, a,b,c
+            "{one|is/are} {three|is/are} {count|is/are}" => is are are
+            "run {--add three} {--remove missing} now" => run --add a --add b --add c now
+            "use {unusedSubnet}" => use UNUSED_SUBNET
+            "run {spaced}" => run 'node.labels.disk == ssd'
+            "ipam: { subnet: {one} } {{json .State}}" => ipam: { subnet: a } {{json .State}}
+            { each = three, text = "{three}:{ports} {spaced|is/are}" } => a:1 is / b:2 is / c:3 is
+            { if = one, text = yes } => yes
+            { unless = missing, text = yes } => yes
+            { if = missing, text = no } => ~~
+            { unless = one, text = no } => ~~
+            "Run `top` on {one}." => Run top on a.
+            { text = Run, command = "ping {one}", comment = "on {one}" } => Run ping a   # on a
+            { insert = commands, comment = "on {one}" } => first / second   # as root; on a
             """)
-    void rendersLine(String line, String expected) {
-        assertThat(String.join(" / ", render(line, Part.STEP, VALUES))).isEqualTo(expected);
+    void rendersStep(String line, String expected) {
+        assertThat(String.join(" / ", render("steps = " + line, Part.STEPS, VALUES)))
+                .isEqualTo(expected);
     }
 
     @Test
     void usesTheFirstVariantThatAppliesForThePartsThatItMentions() {
         String entry = """
-                title: default
-                detail: default
-                step: default
-
-                when missing:
-                title: first
-
-                when one:
-                title: second
-                step:
-
-                when three:
-                detail: third
+                title = default
+                detail = default
+                steps = default
+                variants = [
+                  { when = missing, title = first }
+                  { when = one, title = second, steps = [] }
+                  { when = three, detail = third }
+                ]
                 """;
 
         assertThat(render(entry, Part.TITLE, VALUES)).containsExactly("second");
         assertThat(render(entry, Part.DETAIL, VALUES)).containsExactly("default");
-        assertThat(render(entry, Part.STEP, VALUES)).isEmpty();
+        assertThat(render(entry, Part.STEPS, VALUES)).isEmpty();
     }
 
     @Test
     void neverInterpretsTheTextOfAValue() {
-        assertThat(render("title: {nested}", Part.TITLE, VALUES)).containsExactly("{one} $1");
+        assertThat(render("title = \"{nested}\"", Part.TITLE, VALUES)).containsExactly("{one} $1");
     }
 
     @ParameterizedTest
@@ -99,28 +99,33 @@ class WordingTest {
     void keepsSuspiciousValueOutOfRemedy(String value) {
         Map<String, List<String>> values = Map.of("service", List.of(value));
 
-        assertThat(render("step: docker service ps {service} {--filter service}", Part.STEP, values))
+        assertThat(render("steps.command = \"docker service ps {service} {--filter service}\"", Part.STEPS, values))
                 .containsExactly("docker service ps SERVICE --filter SERVICE");
-        assertThat(render("summary: Check {service}.", Part.SUMMARY, values)).containsExactly("Check SERVICE.");
+        assertThat(render("summary = \"Check {service}.\"", Part.SUMMARY, values)).containsExactly("Check SERVICE.");
     }
 
     @Test
     void doesNotTreatTheEndOfATruncatedListAsAnItem() {
         Map<String, List<String>> values = Map.of("hosts", List.of("a", "b", "and 3 more"));
 
-        assertThat(render("title: {hosts|and} are down", Part.TITLE, values))
+        assertThat(render("title = \"{hosts|and} are down\"", Part.TITLE, values))
                 .containsExactly("a, b, and 3 more are down");
-        assertThat(render("step each hosts: ping {hosts}", Part.STEP, values)).containsExactly("ping a", "ping b");
+        assertThat(render("steps { each = hosts, command = \"ping {hosts}\" }", Part.STEPS, values)).containsExactly("ping a", "ping b");
     }
 
     @Test
-    void rejectsMalformedLine() {
-        assertThatIllegalArgumentException()
-                .isThrownBy(() -> new Wording("title when x: y"))
-                .withMessage("expected 'PART [if|unless|each NAME]: TEXT', but found: title when x: y");
+    void rejectsMisspelledKey() {
+        assertThatThrownBy(() -> render("title { when = x, text = y }", Part.TITLE, VALUES))
+                .hasMessageContaining("'text, when': unknown key");
     }
 
     private static List<String> render(String entry, Part part, Map<String, List<String>> values) {
-        return new Wording(entry).render(part, name -> values.getOrDefault(name, List.of()));
+        Wording wording = new Wording(ConfigFactory.parseString(entry));
+        Wording.Values lookUp = name -> values.getOrDefault(name, List.of());
+        if (part != Part.STEPS) {
+            return wording.render(part, lookUp);
+        }
+        List<Step> commands = List.of(Step.ofShell("first"), Step.ofShell("second   # as root"));
+        return wording.steps(lookUp, _ -> commands).stream().map(Step::line).toList();
     }
 }

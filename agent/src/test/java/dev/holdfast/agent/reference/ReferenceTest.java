@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.contentOf;
 
 import dev.holdfast.agent.cli.CommandReference;
 import dev.holdfast.agent.cluster.survey.InitRefusedException.InitRefusal;
+import dev.holdfast.agent.findings.Catalog;
 import dev.holdfast.agent.findings.FindingCode;
 import dev.holdfast.agent.monitoring.metrics.MetricReference;
 import dev.holdfast.config.keywords.Keywords;
@@ -32,8 +33,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Checks that the generated sections of {@code docs/reference} and of the man page match the code. Each section
- * lies between the comments "generated: NAME" and "end of generated". {@code ./dev reference} runs this test
+ * Checks that the generated sections of {@code docs/reference}, the runbooks and the man page match the code. Each
+ * section lies between the comments "generated: NAME" and "end of generated". {@code ./dev reference} runs this test
  * with {@code -Dgolden.update=true}, which rewrites the sections instead.
  */
 class ReferenceTest {
@@ -78,6 +79,11 @@ class ReferenceTest {
     }
 
     @Test
+    void hasRunbookForEachErrorAndWarning() throws IOException {
+        assertPage("../runbooks.md", "runbooks", RunbookReference.markdown());
+    }
+
+    @Test
     void documentsAllKeepalivedKeywords() throws IOException {
         assertPage(
                 "keepalived.md",
@@ -103,7 +109,7 @@ class ReferenceTest {
                         .filter(filter)
                         .sorted(Comparator.comparing(FindingCode::label))
                         .map(finding -> List.of(
-                                linkToRunbook(finding), finding.severity().label(), javadoc("agent", finding))));
+                                linkToRunbook(finding), finding.severity().label(), Catalog.entry(finding).getString("description"))));
     }
 
     /** Returns the finding's code as a link to its runbook entry, or unlinked for a note, which has no entry. */

@@ -41,24 +41,13 @@ class RunbooksTest {
     void hasExactlyOneEntryForEachErrorAndWarningAndPrometheusAlert() throws IOException {
         Stream<String> anchors =
                 RULE_ANCHOR.matcher(Files.readString(RULES)).results().map(link -> link.group(1));
-        Stream<String> notices = Stream.of(URI.create(Runbooks.CLUSTER_CHANGED).getFragment());
-        List<String> codes = Stream.concat(errorsAndWarnings().map(FindingCode::label), Stream.concat(anchors, notices))
+        Stream<String> others = Stream.of(URI.create(Runbooks.CLUSTER_CHANGED).getFragment(), "restart docker safely");
+        List<String> codes = Stream.concat(errorsAndWarnings().map(FindingCode::label), Stream.concat(anchors, others))
                 .distinct()
                 .toList();
 
         assertThat(entries().map(entry -> entry.code().toLowerCase(Locale.ROOT)))
                 .containsExactlyInAnyOrderElementsOf(codes);
-    }
-
-    @ParameterizedTest
-    @MethodSource("errorsAndWarnings")
-    void entryBeginsWithSeverity(FindingCode finding) throws IOException {
-        String expected = "Severity: " + finding.severity().label() + ".";
-        if (finding.scope() == FindingCode.Scope.DOCTOR) {
-            expected += " Reported only by `holdfast doctor`.";
-        }
-
-        assertThat(textOf(finding).lines().findFirst()).as(finding.label()).hasValue(expected);
     }
 
     @ParameterizedTest

@@ -5,6 +5,7 @@ import org.commonmark.Extension;
 import org.commonmark.ext.gfm.tables.TablesExtension;
 import org.commonmark.ext.heading.anchor.HeadingAnchorExtension;
 import org.commonmark.node.AbstractVisitor;
+import org.commonmark.node.HtmlBlock;
 import org.commonmark.node.Link;
 import org.commonmark.node.Node;
 import org.commonmark.node.Text;
@@ -35,14 +36,23 @@ final class RunbookPage {
     static String render(String markdown) {
         List<Extension> extensions = List.of(TablesExtension.create(), HeadingAnchorExtension.create());
         Node document = Parser.builder().extensions(extensions).build().parse(markdown);
-        document.accept(new DocumentationLinkRemover());
+        document.accept(new StandaloneVisitor());
         HtmlRenderer renderer =
                 HtmlRenderer.builder().extensions(extensions).escapeHtml(true).build();
         return HEAD + renderer.render(document);
     }
 
-    /** Replaces each link to another documentation page, which the agent does not serve, with its text and path. */
-    private static final class DocumentationLinkRemover extends AbstractVisitor {
+    /** Removes what only makes sense as a part of the documentation. */
+    private static final class StandaloneVisitor extends AbstractVisitor {
+        /** Drops the comments that mark the generated sections. */
+        @Override
+        public void visit(HtmlBlock block) {
+            if (block.getLiteral().startsWith("<!--")) {
+                block.unlink();
+            }
+        }
+
+        /** Replaces a link to another page, which the agent does not serve, with its text and path. */
         @Override
         public void visit(Link link) {
             String destination = link.getDestination();

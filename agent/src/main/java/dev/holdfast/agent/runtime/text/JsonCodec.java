@@ -1,6 +1,7 @@
 package dev.holdfast.agent.runtime.text;
 
 import com.fasterxml.jackson.annotation.JsonFormat;
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonSetter;
 import com.fasterxml.jackson.annotation.Nulls;
@@ -29,6 +30,7 @@ import com.fasterxml.jackson.databind.node.TextNode;
 import com.fasterxml.jackson.datatype.jdk8.Jdk8Module;
 import dev.holdfast.agent.findings.Finding;
 import dev.holdfast.agent.findings.FindingCode;
+import dev.holdfast.agent.findings.Step;
 import dev.holdfast.config.TrackerKind;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.quarantine.Situation;
@@ -57,6 +59,8 @@ import java.util.stream.Stream;
 public final class JsonCodec {
     /** Bounds parsed timestamps, because larger values would overflow when they are formatted. */
     private static final long MAX_EPOCH_SECONDS = 1L << 40;
+
+    private static final List<String> REMEDY_KEYS = List.of("remedy", "remedySteps");
 
     /** Field names are not canonicalized, because Jackson would cache thousands of names that clients invent. */
     private static final ObjectMapper JSON = JsonMapper.builder(JsonFactory.builder()
@@ -133,15 +137,15 @@ public final class JsonCodec {
     }
 
     /**
-     * Returns a copy of the tree with the filter applied to each key and string. The value of a "remedy" key is only
-     * passed through {@link Printable#lines}, because it consists of several lines of instructions.
+     * Returns a copy of the tree with the filter applied to each key and string. A remedy is only passed through
+     * {@link Printable#lines}, because it has several lines, whose commands are already in the form for their host.
      */
     public static JsonNode mapStrings(JsonNode node, UnaryOperator<String> filter) {
         return switch (node) {
             case ObjectNode object -> {
                 ObjectNode copy = object.objectNode();
                 object.forEachEntry((name, value) -> copy.set(
-                        filter.apply(name), mapStrings(value, name.equals("remedy") ? Printable::lines : filter)));
+                        filter.apply(name), mapStrings(value, REMEDY_KEYS.contains(name) ? Printable::lines : filter)));
                 yield copy;
             }
             case ArrayNode array ->
@@ -191,6 +195,7 @@ public final class JsonCodec {
      * caused. {@code folded} lists the keys of the effects that are collapsed by default, because they tell the operator
      * nothing more than their cause does.
      */
+    @JsonIgnoreProperties(value = "remedySteps", allowGetters = true)
     record FindingJson(
             String code,
             String severity,
@@ -200,6 +205,7 @@ public final class JsonCodec {
             String title,
             Optional<String> detail,
             Optional<String> remedy,
+            @JsonInclude(JsonInclude.Include.NON_EMPTY) List<StepJson> remedySteps,
             Optional<String> runbook,
             Optional<String> host,
             boolean remote,
@@ -219,6 +225,7 @@ public final class JsonCodec {
                     finding.title(),
                     finding.detail(),
                     HostCommands.adapt(finding.remedy(), finding).stream().reduce((first, next) -> first + "\n" + next),
+                    finding.steps().stream().map(step -> StepJson.of(step, finding)).toList(),
                     Runbooks.linkFor(finding.code()),
                     finding.host(),
                     finding.remote(),
@@ -250,6 +257,15 @@ public final class JsonCodec {
             return host.map(remote ? finding::asRemote : finding::asLocal)
                     .orElse(finding)
                     .withEffects(effects);
+        }
+    }
+
+    /** The JSON form of a {@link Step}, without the parts that it does not have. */
+    @JsonInclude(JsonInclude.Include.NON_EMPTY)
+    record StepJson(String text, String command, String comment) {
+        static StepJson of(Step step, Finding finding) {
+            List<String> parts = HostCommands.adapt(List.of(step.text(), step.command(), step.comment()), finding);
+            return new StepJson(parts.get(0), parts.get(1), parts.get(2));
         }
     }
 

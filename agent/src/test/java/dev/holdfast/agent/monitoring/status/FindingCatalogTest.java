@@ -3,6 +3,8 @@ package dev.holdfast.agent.monitoring.status;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.typesafe.config.Config;
+import dev.holdfast.agent.findings.Catalog;
 import dev.holdfast.agent.findings.Finding;
 import dev.holdfast.agent.findings.FindingCode;
 import dev.holdfast.agent.runtime.text.JsonCodec;
@@ -12,6 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -24,7 +27,12 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests the catalog of findings as a whole, and the way of a finding from another host to the text that is shown. */
 class FindingCatalogTest {
-    private static final Path CATALOG = Path.of("src/main/java/dev/holdfast/agent/findings/FindingCode.java");
+    private static final Path RESOURCES = Path.of("src/main/resources/dev/holdfast/agent/findings");
+
+    private static final List<String> PARTS =
+            List.of("title", "detail", "steps", "summary", "blocked", "handled", "resolved");
+
+    private static final Set<String> NAMES_IN_CATALOG = namesInCatalog();
 
     /** The values that {@link Finding} provides itself, or names with a constant. */
     private static final Set<String> BUILT_IN = Set.of(
@@ -42,29 +50,26 @@ class FindingCatalogTest {
     @Test
     void refersToExactlyTheValuesThatAreDetected() throws IOException {
         Set<String> detected = new TreeSet<>(BUILT_IN);
-        for (String module : List.of("../swarm-heal/src/main/java", "src/main/java")) {
-            try (Stream<Path> files = Files.walk(Path.of(module))) {
-                for (Path file : files.filter(Files::isRegularFile).toList()) {
-                    String source = Files.readString(file);
-                    if (source.contains("FindingCode")) {
-                        findAll("\\.with\\(\\s*\"(\\w+)\",", source).forEach(detected::add);
-                    }
+        try (Stream<Path> files = Files.walk(Path.of("src/main/java"))) {
+            for (Path file : files.filter(Files::isRegularFile).toList()) {
+                String source = Files.readString(file);
+                if (source.contains("FindingCode")) {
+                    findAll("\\.with\\(\\s*\"(\\w+)\",", source).forEach(detected::add);
                 }
             }
         }
         // These belong to the text for omitted findings, which is the same for all codes.
         detected.removeAll(Set.of("omittedCount", "example"));
 
-        assertThat(detected).containsExactlyInAnyOrderElementsOf(namesInCatalog());
+        assertThat(detected).containsExactlyInAnyOrderElementsOf(NAMES_IN_CATALOG);
     }
 
     @ParameterizedTest
     @EnumSource(FindingCode.class)
-    void putsNothingThatAnotherHostHasInjectedIntoARemedy(FindingCode code) throws IOException {
+    void putsNothingThatAnotherHostHasInjectedIntoARemedy(FindingCode code) {
         String attack = "x; evil";
-        Set<String> names = namesInCatalog();
         // Each name in turn selects its variant and its conditional lines.
-        for (String name : names) {
+        for (String name : NAMES_IN_CATALOG) {
             Finding finding = Finding.of(code, attack)
                     .with(name, attack)
                     .with(Finding.COMMANDS, attack)
@@ -77,7 +82,7 @@ class FindingCatalogTest {
     }
 
     @Test
-    void usesSudoForEveryCommandThatNeedsIt() throws IOException {
+    void usesSudoForEveryCommandThatNeedsIt() {
         String privileged = "docker|systemctl|journalctl|iptables|ip6tables|nft|nsenter|timedatectl|networkctl|chmod"
                 + "|mkdir|tee|usermod|sysctl -w|ip (?:link set|address (?:add|del))|holdfast (?!status|history)[a-z]+";
 
@@ -89,7 +94,7 @@ class FindingCatalogTest {
 
     /** The agent cannot know the values of the placeholders that are listed here. */
     @Test
-    void hasNoPlaceholderForAValueThatIsKnown() throws IOException {
+    void hasNoPlaceholderForAValueThatIsKnown() {
         assertThat(stepsInCatalog().stream()
                         .flatMap(step -> findAll(
                                 "(\\w+:? \\S*\\b(?:SERVICE|HOST|NODE|CONTAINER|ADDRESS|(?:TARGET_)?PORT|TOKEN))\\b",
@@ -103,12 +108,40 @@ class FindingCatalogTest {
     }
 
     @Test
-    void letsThePageTellCommandsFromSentences() throws IOException {
-        String page = Files.readString(Path.of("src/main/resources/dev/holdfast/agent/api/http/status.html"));
-        Pattern command = Pattern.compile(
-                findAll("const COMMAND = /(.*)/;", page).findFirst().orElseThrow());
+    void hasAFileForEachCodeAndNoOther() {
+        assertThat(RESOURCES.resolve("catalog").toFile().list())
+                .containsExactlyInAnyOrder(Stream.of(FindingCode.values())
+                        .map(code -> code.label() + ".conf")
+                        .toArray(String[]::new));
+    }
 
-        assertThat(stepsInCatalog()).allMatch(step -> command.matcher(step).find() != step.matches("[A-Z{].*"));
+    /** A misspelled key would silently leave a part out of the message. */
+    @ParameterizedTest
+    @EnumSource(FindingCode.class)
+    void hasOnlyKnownKeys(FindingCode code) {
+        Config entry = Catalog.entry(code);
+        assertThat(messagesOf(code).flatMap(message -> message.root().keySet().stream()))
+                .filteredOn(key -> !PARTS.contains(key))
+                .isSubsetOf("description", "variants", "when", "runbook", "step", "paragraph");
+        assertThat(entry.hasPath("runbook.fix")).isEqualTo(code.severity() != FindingCode.Severity.NOTE);
+    }
+
+    @Test
+    void sendsThePageTypedStepsForTheHostOnWhichTheyMustRun() throws IOException {
+        ClusterReport cluster = clusterWith("compose", """
+                {"code": "vip-not-allowed", "subject": "web", "values": {"vip": "10.0.0.9"}, "remedySteps": "evil"},
+                {"code": "host-slow", "subject": "c", "remedySteps": [{"command": "evil"}]}""");
+
+        String json = ReportCodec.writeForPage(cluster, List.of()).json();
+
+        assertThat(json)
+                .contains(
+                        """
+                        "remedySteps":[{"command":"sudo docker exec -it holdfast holdfast address allow 10.0.0.9",\
+                        "comment":"on b, if no other device uses this address; otherwise correct the label"}]""",
+                        """
+                        "remedySteps":[{"text":"Run top and sudo docker stats on c, and limit the workload that overloads it."}]""")
+                .doesNotContain("evil");
     }
 
     @Test
@@ -187,18 +220,45 @@ class FindingCatalogTest {
                 Instant.EPOCH);
     }
 
-    private static List<String> stepsInCatalog() throws IOException {
-        return findAll("(?m)^ *step(?: \\w+ \\w+)?: (.+)", Files.readString(CATALOG))
+    /** Returns the default message of a code, followed by its variants. */
+    private static Stream<Config> messagesOf(FindingCode code) {
+        Config entry = Catalog.entry(code);
+        return Stream.concat(
+                Stream.of(entry), entry.hasPath("variants") ? entry.getConfigList("variants").stream() : Stream.of());
+    }
+
+    /** Returns the given parts of all messages, as pairs of a key and a string. */
+    private static Stream<Map.Entry<String, String>> fieldsOf(List<String> parts) {
+        return Stream.of(FindingCode.values())
+                .flatMap(FindingCatalogTest::messagesOf)
+                .flatMap(message -> parts.stream()
+                        .filter(message::hasPath)
+                        .flatMap(part -> flatten(part, message.getAnyRef(part))));
+    }
+
+    private static Stream<Map.Entry<String, String>> flatten(String key, Object value) {
+        return switch (value) {
+            case List<?> lines -> lines.stream().flatMap(line -> flatten(key, line));
+            case Map<?, ?> line ->
+                line.entrySet().stream().flatMap(field -> flatten(field.getKey().toString(), field.getValue()));
+            default -> Stream.of(Map.entry(key, value.toString()));
+        };
+    }
+
+    private static List<String> stepsInCatalog() {
+        return fieldsOf(List.of("steps"))
+                .map(field -> field.getValue().replace("`", ""))
                 .toList();
     }
 
-    private static Set<String> namesInCatalog() throws IOException {
-        String entries = String.join(
-                "\n",
-                findAll("(?s)\"\"\"(.*?)\"\"\"", Files.readString(CATALOG)).toList());
+    private static Set<String> namesInCatalog() {
         Set<String> names = new TreeSet<>();
-        findAll("\\{(?:--[\\w-]+ )?(\\w+)[|}]", entries).forEach(names::add);
-        findAll("(?m)^ *(?:when|\\w+ (?:if|unless|each)) (\\w+):", entries).forEach(names::add);
+        fieldsOf(Stream.concat(PARTS.stream(), Stream.of("when")).toList()).forEach(field -> {
+            if (Set.of("when", "if", "unless", "each", "insert").contains(field.getKey())) {
+                names.add(field.getValue());
+            }
+            findAll("\\{(?:--[\\w-]+ )?(\\w+)[|}]", field.getValue()).forEach(names::add);
+        });
         return names;
     }
 
