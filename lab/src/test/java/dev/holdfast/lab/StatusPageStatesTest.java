@@ -110,6 +110,13 @@ class StatusPageStatesTest {
                     return says.stream().allMatch(text::contains);
                 });
                 assertThat(text(browser)).as(name).doesNotContain("rpc error", "undefined", "NaN", "[object");
+                if (state.hasPath("commands")) {
+                    assertThat(
+                                    browser.evaluate(
+                                            "[...document.querySelectorAll('.remedy code')].map(code => code.textContent).join('; ')"))
+                            .as(name + " sets exactly the commands as code")
+                            .isEqualTo(String.join("; ", state.getStringList("commands")));
+                }
                 assertThat(browser.evaluate("document.querySelectorAll('img').length"))
                         .as(name + " shows untrusted names as text")
                         .isEqualTo("0");

@@ -61,7 +61,7 @@ public record Definition(
 
         /** Someone must act on this finding itself, so it stays visible under its cause, and keeps its remedy. */
         NEEDS_PERSON,
-        /** More data can be damaged or lost until someone acts, so the finding comes first in a notification. */
+        /** More data can be damaged or lost until someone acts, so the alert is critical, and comes first. */
         ENDANGERS_DATA,
         /** The subject is a service that is down or degraded. All such faults of one service are one problem. */
         SERVICE_FAULT,
@@ -93,14 +93,8 @@ public record Definition(
 
         /** The finding says more than its cause does, so it stays visible, although without its remedy. */
         SHOWN_UNDER_CAUSE,
-        /** The finding gets an alert even as the effect of another one, which otherwise only errors do. */
-        ALERTS_UNDER_CAUSE,
-        /** The notification is a critical alert, even if the finding has become a warning by then. */
-        ALWAYS_CRITICAL,
-        /** The usual remedies of its effects would do harm while this finding exists, so they are hidden. */
+        /** The usual remedies of its effects would do harm, so they are hidden, and the finding is listed first. */
         DISTORTS_EFFECTS,
-        /** The finding is listed before the others of its severity. */
-        LISTED_FIRST,
         /** The finding shares its notifications with those about lost hosts, a lost quorum and its recovery. */
         HOST_INCIDENT,
         /** Holdfast has given up on a recovery, so the notification need not wait for its decision. */

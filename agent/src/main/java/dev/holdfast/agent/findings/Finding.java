@@ -198,12 +198,15 @@ public record Finding(
 
     /** Returns whether the notification is a critical alert. */
     public boolean needsCriticalAlert() {
-        return isError() || is(Trait.ALWAYS_CRITICAL);
+        return isError() || (isProblem() && is(Trait.ENDANGERS_DATA));
     }
 
-    /** Returns whether the finding may get an alert even as the effect of another one. */
+    /**
+     * Returns whether the finding may get an alert even as the effect of another one. A warning only does if it needs a
+     * person now, rather than before the next failure.
+     */
     public boolean alertsUnderCause() {
-        return isError() || is(Trait.ALERTS_UNDER_CAUSE);
+        return isError() || (isProblem() && is(Trait.NEEDS_PERSON) && !is(Trait.THREATENS_REDUNDANCY));
     }
 
     public boolean remote() {

@@ -8,8 +8,6 @@ import static dev.holdfast.agent.findings.Definition.Match.WHOLE_SWARM;
 import static dev.holdfast.agent.findings.Definition.Match.WHOLE_SWARM_OR_HOST;
 import static dev.holdfast.agent.findings.Definition.Trait.ABOUT_DOWN_NODE;
 import static dev.holdfast.agent.findings.Definition.Trait.ABOUT_NODE;
-import static dev.holdfast.agent.findings.Definition.Trait.ALERTS_UNDER_CAUSE;
-import static dev.holdfast.agent.findings.Definition.Trait.ALWAYS_CRITICAL;
 import static dev.holdfast.agent.findings.Definition.Trait.BETWEEN_HOSTS;
 import static dev.holdfast.agent.findings.Definition.Trait.CONFLICT;
 import static dev.holdfast.agent.findings.Definition.Trait.DISTORTS_EFFECTS;
@@ -20,7 +18,6 @@ import static dev.holdfast.agent.findings.Definition.Trait.EXPECTED_IN_ISOLATION
 import static dev.holdfast.agent.findings.Definition.Trait.EXPECTED_IN_MAINTENANCE;
 import static dev.holdfast.agent.findings.Definition.Trait.EXPECTED_IN_RECOVERY;
 import static dev.holdfast.agent.findings.Definition.Trait.HOST_INCIDENT;
-import static dev.holdfast.agent.findings.Definition.Trait.LISTED_FIRST;
 import static dev.holdfast.agent.findings.Definition.Trait.NEEDS_PERSON;
 import static dev.holdfast.agent.findings.Definition.Trait.REPORTED_IN_MAINTENANCE;
 import static dev.holdfast.agent.findings.Definition.Trait.SERVICE_FAULT;
@@ -48,9 +45,16 @@ public enum FindingCode implements LabeledEnum {
     // Hosts and their agents
 
     DUPLICATE_NAME(error().is(DISTORTS_EFFECTS)),
-    SWARM_DIVERGED(error().is(NEEDS_PERSON, ENDANGERS_DATA, DISTORTS_EFFECTS, LISTED_FIRST).delay(Delay.SHORT).evidence(Evidence.REPORTER)),
-    TWO_LEADERS(error().is(CONFLICT, DISTORTS_EFFECTS, NEEDS_PERSON, ENDANGERS_DATA).evidence(Evidence.LEADER)),
-    HOST_UNREACHABLE(error().is(HOST_INCIDENT, SHOWN_UNDER_CAUSE).delay(Delay.LONG).evidence(Evidence.HOST_RETURN).causedBy(SAME_SUBJECT, DUPLICATE_NAME).causedBy(ALWAYS, SWARM_DIVERGED, TWO_LEADERS)),
+    SWARM_DIVERGED(error().is(NEEDS_PERSON, ENDANGERS_DATA, DISTORTS_EFFECTS)
+            .delay(Delay.SHORT)
+            .evidence(Evidence.REPORTER)),
+    TWO_LEADERS(
+            error().is(CONFLICT, DISTORTS_EFFECTS, NEEDS_PERSON, ENDANGERS_DATA).evidence(Evidence.LEADER)),
+    HOST_UNREACHABLE(error().is(HOST_INCIDENT, SHOWN_UNDER_CAUSE)
+            .delay(Delay.LONG)
+            .evidence(Evidence.HOST_RETURN)
+            .causedBy(SAME_SUBJECT, DUPLICATE_NAME)
+            .causedBy(ALWAYS, SWARM_DIVERGED, TWO_LEADERS)),
     HOST_SLOW(warning().evidence(Evidence.ANY_REPORT)),
     HOST_NOT_JOINED(warning().causedBy(ALWAYS, DUPLICATE_NAME)),
     AGENT_INCOMPATIBLE(warning()),
@@ -61,55 +65,109 @@ public enum FindingCode implements LabeledEnum {
     // Docker and the Swarm's quorum
 
     DIFFERENT_SWARM(error().is(NEEDS_PERSON).delay(Delay.SHORT).evidence(Evidence.REPORTER)),
-    SWARM_NODE_UNHEALTHY(error().is(NEEDS_PERSON, LISTED_FIRST, EXPECTED_IN_RECOVERY, EXPECTED_IN_MAINTENANCE)),
-    DOCKER_DOWN(error().is(NEEDS_PERSON, EXPECTED_IN_RECOVERY, EXPECTED_IN_MAINTENANCE).evidence(Evidence.DOCKER).causedBy(SAME_SUBJECT, SWARM_NODE_UNHEALTHY).causedBy(ALWAYS, SWARM_DIVERGED, TWO_LEADERS)),
-    SWARM_NO_LEADER(error().is(NEEDS_PERSON, HOST_INCIDENT, BETWEEN_HOSTS, EXPECTED_IN_RECOVERY).delay(Delay.NONE_WITHOUT_MAJORITY).evidence(Evidence.LEADER).causedBy(SAME_SUBJECT, SWARM_NODE_UNHEALTHY).causedBy(ALWAYS, SWARM_DIVERGED, TWO_LEADERS).causedBy(SAME_SUBJECT, HOST_UNREACHABLE, DOCKER_DOWN, DIFFERENT_SWARM)),
-    NODE_DOWN(error().is(ABOUT_NODE, ABOUT_DOWN_NODE, BETWEEN_HOSTS, EXPECTED_IN_ABSENCE, EXPECTED_IN_ISOLATION).evidence(Evidence.ANY_MANAGER).causedBy(WHOLE_SWARM, SWARM_NODE_UNHEALTHY).causedBy(SAME_SUBJECT, hostFailures()).causedBy(WHOLE_SWARM, leaderFailures())),
+    SWARM_NODE_UNHEALTHY(error().is(NEEDS_PERSON, EXPECTED_IN_RECOVERY, EXPECTED_IN_MAINTENANCE)),
+    DOCKER_DOWN(error().is(NEEDS_PERSON, EXPECTED_IN_RECOVERY, EXPECTED_IN_MAINTENANCE)
+            .evidence(Evidence.DOCKER)
+            .causedBy(SAME_SUBJECT, SWARM_NODE_UNHEALTHY)
+            .causedBy(ALWAYS, SWARM_DIVERGED, TWO_LEADERS)),
+    SWARM_NO_LEADER(error().is(NEEDS_PERSON, HOST_INCIDENT, BETWEEN_HOSTS, EXPECTED_IN_RECOVERY)
+            .delay(Delay.NONE_WITHOUT_MAJORITY)
+            .evidence(Evidence.LEADER)
+            .causedBy(SAME_SUBJECT, SWARM_NODE_UNHEALTHY)
+            .causedBy(ALWAYS, SWARM_DIVERGED, TWO_LEADERS)
+            .causedBy(SAME_SUBJECT, HOST_UNREACHABLE, DOCKER_DOWN, DIFFERENT_SWARM)),
+    NODE_DOWN(error().is(ABOUT_NODE, ABOUT_DOWN_NODE, BETWEEN_HOSTS, EXPECTED_IN_ABSENCE, EXPECTED_IN_ISOLATION)
+            .evidence(Evidence.ANY_MANAGER)
+            .causedBy(WHOLE_SWARM, SWARM_NODE_UNHEALTHY)
+            .causedBy(SAME_SUBJECT, hostFailures())
+            .causedBy(WHOLE_SWARM, leaderFailures())),
     NODE_NOT_REMOVED(warning().causedBy(SAME_SUBJECT, lostNode())),
     CHECK_PENDING(note().is(ABOUT_NODE, EXPECTED_IN_ABSENCE).causedBy(SAME_SUBJECT, lostNode())),
 
     // Quorum recovery
 
-    RECOVERY_BLOCKED(warning().scope(Scope.HOST).is(NEEDS_PERSON, THREATENS_REDUNDANCY).evidence(Evidence.SWARM).causedBy(SAME_HOST, dockerFailures()).causedBy(WHOLE_SWARM, leaderFailures())),
+    RECOVERY_BLOCKED(warning()
+            .scope(Scope.HOST)
+            .is(NEEDS_PERSON, THREATENS_REDUNDANCY)
+            .evidence(Evidence.SWARM)
+            .causedBy(SAME_HOST, dockerFailures())
+            .causedBy(WHOLE_SWARM, leaderFailures())),
     RECOVERY_IN_PROGRESS(note()),
 
     // The Swarm stays broken until someone acts on this or one of the next two, so a delay would gain nothing.
-    FENCE_CHECK_FAILED(error().is(NEEDS_PERSON, HOST_INCIDENT, ENDS_RECOVERY).delay(Delay.NONE).evidence(Evidence.LEADER)),
-    RECOVERY_FAILED(error().is(NEEDS_PERSON, HOST_INCIDENT, ENDS_RECOVERY).delay(Delay.NONE).evidence(Evidence.LEADER)),
-    RECOVERY_INCOMPLETE(error().is(NEEDS_PERSON, HOST_INCIDENT, ENDS_RECOVERY).delay(Delay.NONE).evidence(Evidence.DOCKER_RESTART)),
+    FENCE_CHECK_FAILED(error().is(NEEDS_PERSON, HOST_INCIDENT, ENDS_RECOVERY)
+            .delay(Delay.NONE)
+            .evidence(Evidence.LEADER)),
+    RECOVERY_FAILED(error().is(NEEDS_PERSON, HOST_INCIDENT, ENDS_RECOVERY)
+            .delay(Delay.NONE)
+            .evidence(Evidence.LEADER)),
+    RECOVERY_INCOMPLETE(error().is(NEEDS_PERSON, HOST_INCIDENT, ENDS_RECOVERY)
+            .delay(Delay.NONE)
+            .evidence(Evidence.DOCKER_RESTART)),
     RESTART_PENDING(warning()),
     MANAGERS_QUARANTINED(note()),
     QUARANTINE_STUCK(error().is(NEEDS_PERSON).delay(Delay.SHORT).evidence(Evidence.REPORTER)),
     FORCED_EXTERNALLY(warning().causedBy(ALWAYS, SWARM_DIVERGED, TWO_LEADERS)),
-    NO_FAULT_TOLERANCE(warning().is(THREATENS_REDUNDANCY).causedBy(WHOLE_SWARM_OR_HOST, leaderFailures()).causedBy(SAME_SUBJECT, lostNode()).causedBy(SAME_SUBJECT, NODE_NOT_REMOVED).causedBy(ALWAYS, FORCED_EXTERNALLY)),
+    NO_FAULT_TOLERANCE(warning()
+            .is(THREATENS_REDUNDANCY)
+            .causedBy(WHOLE_SWARM_OR_HOST, leaderFailures())
+            .causedBy(SAME_SUBJECT, lostNode())
+            .causedBy(SAME_SUBJECT, NODE_NOT_REMOVED)
+            .causedBy(ALWAYS, FORCED_EXTERNALLY)),
 
     // The network between the hosts
 
     FIREWALL_DROPS(error().scope(Scope.DOCTOR)),
     LARGE_PACKETS_LOST(error().scope(Scope.DOCTOR)),
-    OVERLAY_BROKEN(error().is(ABOUT_NODE, BETWEEN_HOSTS, EXPECTED_IN_ABSENCE, EXPECTED_IN_ISOLATION, EXPECTED_IN_RECOVERY, EXPECTED_IN_MAINTENANCE).causedBy(WHOLE_SWARM, SWARM_NODE_UNHEALTHY).causedBy(SAME_SUBJECT, hostFailures()).causedBy(WHOLE_SWARM, leaderFailures())),
-    OVERLAY_PACKETS_LOST(error().is(ABOUT_NODE, BETWEEN_HOSTS, EXPECTED_IN_ABSENCE, EXPECTED_IN_ISOLATION).causedBy(WHOLE_SWARM, SWARM_NODE_UNHEALTHY).causedBy(LISTED_BY_CAUSE, FIREWALL_DROPS, LARGE_PACKETS_LOST)),
+    OVERLAY_BROKEN(error().is(
+                    ABOUT_NODE,
+                    BETWEEN_HOSTS,
+                    EXPECTED_IN_ABSENCE,
+                    EXPECTED_IN_ISOLATION,
+                    EXPECTED_IN_RECOVERY,
+                    EXPECTED_IN_MAINTENANCE)
+            .causedBy(WHOLE_SWARM, SWARM_NODE_UNHEALTHY)
+            .causedBy(SAME_SUBJECT, hostFailures())
+            .causedBy(WHOLE_SWARM, leaderFailures())),
+    OVERLAY_PACKETS_LOST(error().is(ABOUT_NODE, BETWEEN_HOSTS, EXPECTED_IN_ABSENCE, EXPECTED_IN_ISOLATION)
+            .causedBy(WHOLE_SWARM, SWARM_NODE_UNHEALTHY)
+            .causedBy(LISTED_BY_CAUSE, FIREWALL_DROPS, LARGE_PACKETS_LOST)),
     DOCKER_RULES_MISSING(error().is(ABOUT_NODE, EXPECTED_IN_ABSENCE, EXPECTED_IN_RECOVERY)),
     DUPLICATE_OVERLAY_ADDRESS(error().scope(Scope.HOST).evidence(Evidence.SWARM)),
     SUBNET_OVERLAP(error()),
-    REPAIR_BLOCKED(warning().scope(Scope.HOST).is(NEEDS_PERSON, ALERTS_UNDER_CAUSE).delay(Delay.NONE_WITHOUT_MAJORITY).evidence(Evidence.LEADER).causedBy(SAME_HOST, dockerFailures()).causedBy(WHOLE_SWARM_OR_HOST, leaderFailures()).causedBy(SAME_SUBJECT, NODE_DOWN).causedBy(SAME_SUBJECT, networkFailures())),
+    REPAIR_BLOCKED(warning()
+            .scope(Scope.HOST)
+            .is(NEEDS_PERSON)
+            .delay(Delay.NONE_WITHOUT_MAJORITY)
+            .evidence(Evidence.LEADER)
+            .causedBy(SAME_HOST, dockerFailures())
+            .causedBy(WHOLE_SWARM_OR_HOST, leaderFailures())
+            .causedBy(SAME_SUBJECT, NODE_DOWN)
+            .causedBy(SAME_SUBJECT, networkFailures())),
 
     // Stateful services
 
     // The harm is already done, so a delay would gain nothing. A short overlap has usually ended, and become a
     // warning, before its notification is sent.
-    VOLUME_SHARED(error().is(NEEDS_PERSON, ENDANGERS_DATA, ALWAYS_CRITICAL).delay(Delay.NONE)),
+    VOLUME_SHARED(error().is(NEEDS_PERSON, ENDANGERS_DATA).delay(Delay.NONE)),
 
     // The delay lets one notification cover a replacement that starts on the same volume, but ends before the
     // consequences are announced.
     CONTAINER_LEFT_RUNNING(error().is(ENDANGERS_DATA).delay(Delay.SHORT).causedBy(SAME_SUBJECT, VOLUME_SHARED)),
 
     // Unless a lost host is the cause, the host may only have been drained in preparation for maintenance.
-    DATA_HOST_UNAVAILABLE(error().is(SERVICE_FAULT, SHOWN_UNDER_CAUSE).delay(Delay.LONG_WITHOUT_CAUSE).evidence(Evidence.ANY_MANAGER).causedBy(LISTED_BY_CAUSE, oldContainers()).causedBy(WHOLE_SWARM, leaderFailures()).causedBy(SAME_SUBJECT, lostNode())),
-    DATA_LEFT_BEHIND(error().is(ENDANGERS_DATA, SHOWN_UNDER_CAUSE).delay(Delay.NONE).causedBy(LISTED_BY_CAUSE, oldContainers())),
+    DATA_HOST_UNAVAILABLE(error().is(SERVICE_FAULT, SHOWN_UNDER_CAUSE)
+            .delay(Delay.LONG_WITHOUT_CAUSE)
+            .evidence(Evidence.ANY_MANAGER)
+            .causedBy(LISTED_BY_CAUSE, oldContainers())
+            .causedBy(WHOLE_SWARM, leaderFailures())
+            .causedBy(SAME_SUBJECT, lostNode())),
+    DATA_LEFT_BEHIND(
+            error().is(ENDANGERS_DATA, SHOWN_UNDER_CAUSE).delay(Delay.NONE).causedBy(LISTED_BY_CAUSE, oldContainers())),
 
     // The warning is only useful before the node returns.
-    NODE_RETURN_UNPROTECTED(warning().is(ABOUT_NODE, ABOUT_DOWN_NODE, EXPECTED_IN_ABSENCE).delay(Delay.NONE)),
+    NODE_RETURN_UNPROTECTED(
+            warning().is(ABOUT_NODE, ABOUT_DOWN_NODE, EXPECTED_IN_ABSENCE).delay(Delay.NONE)),
     NODE_ON_HOLD(note().is(ABOUT_NODE).causedBy(WHOLE_SWARM, leaderFailures()).causedBy(SAME_SUBJECT, lostNode())),
     TEMPORARY_PIN(note().causedBy(WHOLE_SWARM, leaderFailures()).causedBy(SAME_SUBJECT, lostNode())),
     SERVICE_NOT_PINNED(warning().causedBy(LISTED_BY_CAUSE, oldContainers()).causedBy(SAME_SUBJECT, DATA_LEFT_BEHIND)),
@@ -118,12 +176,30 @@ public enum FindingCode implements LabeledEnum {
     // Services
 
     SWARM_TOO_LARGE(error().is(NEEDS_PERSON).evidence(Evidence.ANY_MANAGER)),
-    SERVICE_DEGRADED(error().is(SERVICE_FAULT, SHOWN_UNDER_CAUSE, EXPECTED_IN_RECOVERY).evidence(Evidence.ANY_MANAGER).causedBy(LISTED_BY_CAUSE, oldContainers()).causedBy(WHOLE_SWARM_OR_HOST, leaderFailures()).causedBy(SAME_SUBJECT, DATA_HOST_UNAVAILABLE, NODE_DOWN, DOCKER_RULES_MISSING)),
-    JOB_FAILED(warning().is(SERVICE_FAULT, SHOWN_UNDER_CAUSE, EXPECTED_IN_RECOVERY).evidence(Evidence.ANY_MANAGER).causedBy(LISTED_BY_CAUSE, oldContainers()).causedBy(WHOLE_SWARM_OR_HOST, leaderFailures()).causedBy(SAME_SUBJECT, DATA_HOST_UNAVAILABLE, NODE_DOWN, DOCKER_RULES_MISSING)),
-    SERVICE_UNREACHABLE(error().is(SERVICE_FAULT, EXPECTED_IN_ISOLATION, EXPECTED_IN_RECOVERY, EXPECTED_IN_MAINTENANCE).causedBy(LISTED_BY_CAUSE, oldContainers()).causedBy(WHOLE_SWARM, SWARM_NODE_UNHEALTHY).causedBy(WHOLE_SWARM_OR_HOST, leaderFailures()).causedBy(SAME_SUBJECT, NODE_DOWN).causedBy(LISTED_BY_CAUSE, SUBNET_OVERLAP).causedBy(SAME_SUBJECT, networkFailures()).causedBy(SAME_SUBJECT, SERVICE_DEGRADED)),
+    SERVICE_DEGRADED(error().is(SERVICE_FAULT, SHOWN_UNDER_CAUSE, EXPECTED_IN_RECOVERY)
+            .evidence(Evidence.ANY_MANAGER)
+            .causedBy(LISTED_BY_CAUSE, oldContainers())
+            .causedBy(WHOLE_SWARM_OR_HOST, leaderFailures())
+            .causedBy(SAME_SUBJECT, DATA_HOST_UNAVAILABLE, NODE_DOWN, DOCKER_RULES_MISSING)),
+    JOB_FAILED(warning()
+            .is(SERVICE_FAULT, SHOWN_UNDER_CAUSE, EXPECTED_IN_RECOVERY)
+            .evidence(Evidence.ANY_MANAGER)
+            .causedBy(LISTED_BY_CAUSE, oldContainers())
+            .causedBy(WHOLE_SWARM_OR_HOST, leaderFailures())
+            .causedBy(SAME_SUBJECT, DATA_HOST_UNAVAILABLE, NODE_DOWN, DOCKER_RULES_MISSING)),
+    SERVICE_UNREACHABLE(error().is(SERVICE_FAULT, EXPECTED_IN_ISOLATION, EXPECTED_IN_RECOVERY, EXPECTED_IN_MAINTENANCE)
+            .causedBy(LISTED_BY_CAUSE, oldContainers())
+            .causedBy(WHOLE_SWARM, SWARM_NODE_UNHEALTHY)
+            .causedBy(WHOLE_SWARM_OR_HOST, leaderFailures())
+            .causedBy(SAME_SUBJECT, NODE_DOWN)
+            .causedBy(LISTED_BY_CAUSE, SUBNET_OVERLAP)
+            .causedBy(SAME_SUBJECT, networkFailures())
+            .causedBy(SAME_SUBJECT, SERVICE_DEGRADED)),
 
     // One manager may still be waiting for a service to start when another already reports it as failed.
-    SERVICE_STARTING(note().causedBy(WHOLE_SWARM_OR_HOST, leaderFailures()).causedBy(SAME_SUBJECT, lostNode()).causedBy(SAME_SUBJECT, SERVICE_DEGRADED, JOB_FAILED, DATA_HOST_UNAVAILABLE)),
+    SERVICE_STARTING(note().causedBy(WHOLE_SWARM_OR_HOST, leaderFailures())
+            .causedBy(SAME_SUBJECT, lostNode())
+            .causedBy(SAME_SUBJECT, SERVICE_DEGRADED, JOB_FAILED, DATA_HOST_UNAVAILABLE)),
     PORT_UNUSED(note()),
     PORT_NOT_AT_VIP(warning()),
 
@@ -138,15 +214,23 @@ public enum FindingCode implements LabeledEnum {
     INSTANCE_FAULT(warning().scope(Scope.HOST).causedBy(SAME_HOST, dockerFailures())),
 
     // It is not known which VIPs a host could take over if it does not report.
-    NO_FAILOVER_TARGET(warning().is(THREATENS_REDUNDANCY).causedBy(ALWAYS, HOST_UNREACHABLE, HOST_NOT_JOINED).causedBy(SAME_SUBJECT, INSTANCE_FAULT)),
+    NO_FAILOVER_TARGET(warning()
+            .is(THREATENS_REDUNDANCY)
+            .causedBy(ALWAYS, HOST_UNREACHABLE, HOST_NOT_JOINED)
+            .causedBy(SAME_SUBJECT, INSTANCE_FAULT)),
     WEIGHT_TOO_SMALL(warning().is(THREATENS_REDUNDANCY)),
 
     // Service VIPs
 
     VIP_NOT_SERVED(error()),
-    PROXY_STOPPED(error().is(EXPECTED_IN_RECOVERY, EXPECTED_IN_MAINTENANCE, EXPECTED_IN_ISOLATION).evidence(Evidence.DOCKER)),
+    PROXY_STOPPED(error().is(EXPECTED_IN_RECOVERY, EXPECTED_IN_MAINTENANCE, EXPECTED_IN_ISOLATION)
+            .evidence(Evidence.DOCKER)),
     HEALTH_CHECK_FAILS(error()),
-    PORTS_UNREACHABLE(warning().is(EXPECTED_IN_MAINTENANCE).causedBy(ALWAYS, SUBNET_OVERLAP).causedBy(SAME_SUBJECT, networkFailures()).causedBy(SAME_SUBJECT, SERVICE_DEGRADED, SERVICE_UNREACHABLE)),
+    PORTS_UNREACHABLE(warning()
+            .is(EXPECTED_IN_MAINTENANCE)
+            .causedBy(ALWAYS, SUBNET_OVERLAP)
+            .causedBy(SAME_SUBJECT, networkFailures())
+            .causedBy(SAME_SUBJECT, SERVICE_DEGRADED, SERVICE_UNREACHABLE)),
     VIP_UNUSABLE(warning().is(EXPECTED_IN_MAINTENANCE)),
     VIP_NOT_ALLOWED(warning()),
     VIP_LABEL_MISPLACED(warning().is(NEEDS_PERSON).causedBy(SAME_SUBJECT, VIP_NOT_SERVED)),

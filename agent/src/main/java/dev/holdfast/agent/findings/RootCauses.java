@@ -30,7 +30,7 @@ public final class RootCauses {
                 .filter(groupByRoot::containsKey)
                 .map(root -> attachEffects(root, groupByRoot.getOrDefault(root, List.of())))
                 .sorted(Comparator.comparing(Finding::severity)
-                        .thenComparing(cause -> !cause.is(Trait.LISTED_FIRST))
+                        .thenComparing(cause -> !cause.is(Trait.DISTORTS_EFFECTS))
                         .thenComparing(cause -> cause.is(Trait.SERVICE_FAULT)))
                 .toList();
     }

@@ -102,7 +102,8 @@ final class Wording {
                 throw new ConfigException.BadValue(
                         value.origin(), String.join(", ", new TreeSet<>(object.keySet())), "unknown key");
             }
-            return new Line(object.keySet().stream().collect(Collectors.toMap(key -> key, object.toConfig()::getString)));
+            return new Line(
+                    object.keySet().stream().collect(Collectors.toMap(key -> key, object.toConfig()::getString)));
         }
 
         String get(String key) {
@@ -149,7 +150,8 @@ final class Wording {
     Wording(Config entry) {
         defaults = readParts(entry);
         if (entry.hasPath("variants")) {
-            entry.getConfigList("variants").forEach(variant -> variants.put(variant.getString("when"), readParts(variant)));
+            entry.getConfigList("variants")
+                    .forEach(variant -> variants.put(variant.getString("when"), readParts(variant)));
         }
     }
 

@@ -101,7 +101,8 @@ class WordingTest {
 
         assertThat(render("steps.command = \"docker service ps {service} {--filter service}\"", Part.STEPS, values))
                 .containsExactly("docker service ps SERVICE --filter SERVICE");
-        assertThat(render("summary = \"Check {service}.\"", Part.SUMMARY, values)).containsExactly("Check SERVICE.");
+        assertThat(render("summary = \"Check {service}.\"", Part.SUMMARY, values))
+                .containsExactly("Check SERVICE.");
     }
 
     @Test
@@ -110,7 +111,8 @@ class WordingTest {
 
         assertThat(render("title = \"{hosts|and} are down\"", Part.TITLE, values))
                 .containsExactly("a, b, and 3 more are down");
-        assertThat(render("steps { each = hosts, command = \"ping {hosts}\" }", Part.STEPS, values)).containsExactly("ping a", "ping b");
+        assertThat(render("steps { each = hosts, command = \"ping {hosts}\" }", Part.STEPS, values))
+                .containsExactly("ping a", "ping b");
     }
 
     @Test

@@ -109,7 +109,9 @@ class ReferenceTest {
                         .filter(filter)
                         .sorted(Comparator.comparing(FindingCode::label))
                         .map(finding -> List.of(
-                                linkToRunbook(finding), finding.severity().label(), Catalog.entry(finding).getString("description"))));
+                                linkToRunbook(finding),
+                                finding.severity().label(),
+                                Catalog.entry(finding).getString("description"))));
     }
 
     /** Returns the finding's code as a link to its runbook entry, or unlinked for a note, which has no entry. */

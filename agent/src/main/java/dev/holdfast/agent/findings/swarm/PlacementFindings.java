@@ -132,11 +132,11 @@ final class PlacementFindings {
             return finding.with("returned", true);
         }
         String dataHost = dataHosts.former().getFirst();
-        return withWayBackTo(dataHost, finding, spec, world)
-                .with(
-                        "returnConstraint",
-                        Optional.of(taskMap.constraintFor(dataHost))
-                                .filter(_ -> !isVolumeInUse(dataHost, spec, world)));
+        finding = withWayBackTo(dataHost, finding, spec, world);
+        if (isVolumeInUse(dataHost, spec, world)) {
+            return finding;
+        }
+        return finding.with("returnConstraint", taskMap.constraintFor(dataHost));
     }
 
     /** Adds what keeps the service from starting on the host that has its data. */

@@ -7,9 +7,11 @@ import dev.holdfast.swarm.core.cluster.SharedVolume.State;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.core.world.services.TaskMap;
-import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 
 /**
  * Produces the {@link DataFindings} about old containers that use the volume of their service's next task.
@@ -19,21 +21,25 @@ import java.util.List;
  */
 final class SharedVolumeFindings {
 
+    private static final Comparator<SharedVolume> MOST_URGENT_FIRST =
+            Comparator.comparing(SharedVolume::state).thenComparing(SharedVolume::containerId);
+
     private SharedVolumeFindings() {}
 
     /** Returns the findings, most urgent first for each host. */
     static List<Finding> of(World world, TaskMap taskMap) {
-        List<Finding> findings = new ArrayList<>();
-        world.sharedVolumesByNode()
-                .forEach((nodeId, reports) -> reports.stream()
-                        .sorted(Comparator.comparing(SharedVolume::state).thenComparing(SharedVolume::containerId))
-                        .forEach(shared -> taskMap.findServiceById(shared.serviceId())
-                                .filter(service -> isUnwanted(shared, service))
-                                .map(service -> describe(shared, service.name(), taskMap.hostOf(nodeId)))
-                                .filter(finding ->
-                                        findings.stream().map(Finding::key).noneMatch(finding.key()::equals))
-                                .ifPresent(findings::add)));
-        return findings;
+        Map<String, Finding> findingsByKey = new LinkedHashMap<>();
+        world.sharedVolumesByNode().forEach((nodeId, reports) -> {
+            for (SharedVolume shared :
+                    reports.stream().sorted(MOST_URGENT_FIRST).toList()) {
+                Optional<SwarmService> service = taskMap.findServiceById(shared.serviceId());
+                if (service.isPresent() && isUnwanted(shared, service.get())) {
+                    Finding finding = describe(shared, service.get().name(), taskMap.hostOf(nodeId));
+                    findingsByKey.putIfAbsent(finding.key(), finding);
+                }
+            }
+        });
+        return List.copyOf(findingsByKey.values());
     }
 
     /** With the update order {@code start-first}, the operator has asked for overlaps, but not for leftovers. */

@@ -225,7 +225,9 @@ public final class JsonCodec {
                     finding.title(),
                     finding.detail(),
                     HostCommands.adapt(finding.remedy(), finding).stream().reduce((first, next) -> first + "\n" + next),
-                    finding.steps().stream().map(step -> StepJson.of(step, finding)).toList(),
+                    finding.steps().stream()
+                            .map(step -> StepJson.of(step, finding))
+                            .toList(),
                     Runbooks.linkFor(finding.code()),
                     finding.host(),
                     finding.remote(),

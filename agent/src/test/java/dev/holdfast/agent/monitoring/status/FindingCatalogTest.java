@@ -1,15 +1,18 @@
 package dev.holdfast.agent.monitoring.status;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.contentOf;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.typesafe.config.Config;
 import dev.holdfast.agent.findings.Catalog;
+import dev.holdfast.agent.findings.Definition.Trait;
 import dev.holdfast.agent.findings.Finding;
 import dev.holdfast.agent.findings.FindingCode;
 import dev.holdfast.agent.runtime.text.JsonCodec;
 import dev.holdfast.agent.runtime.text.TextFormat;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -50,12 +53,9 @@ class FindingCatalogTest {
     @Test
     void refersToExactlyTheValuesThatAreDetected() throws IOException {
         Set<String> detected = new TreeSet<>(BUILT_IN);
-        try (Stream<Path> files = Files.walk(Path.of("src/main/java"))) {
-            for (Path file : files.filter(Files::isRegularFile).toList()) {
-                String source = Files.readString(file);
-                if (source.contains("FindingCode")) {
-                    findAll("\\.with\\(\\s*\"(\\w+)\",", source).forEach(detected::add);
-                }
+        for (String source : mainSources()) {
+            if (source.contains("FindingCode")) {
+                findAll("\\.with\\(\\s*\"(\\w+)\",", source).forEach(detected::add);
             }
         }
         // These belong to the text for omitted findings, which is the same for all codes.
@@ -107,6 +107,21 @@ class FindingCatalogTest {
                         "mapping \"{port}:TARGET_PORT");
     }
 
+    /** A trait that no code reads, or that no finding has, should be deleted from {@code Definition.Trait}. */
+    @Test
+    void hasNoUnusedTrait() throws IOException {
+        Set<String> read = new TreeSet<>();
+        for (String source : mainSources()) {
+            if (!source.contains("enum FindingCode")) {
+                findAll("\\bTrait\\.([A-Z_]+)", source).forEach(read::add);
+            }
+        }
+
+        assertThat(Trait.values())
+                .allMatch(trait -> read.contains(trait.name()), "is read")
+                .allMatch(trait -> Stream.of(FindingCode.values()).anyMatch(code -> code.is(trait)), "is assigned");
+    }
+
     @Test
     void hasAFileForEachCodeAndNoOther() {
         assertThat(RESOURCES.resolve("catalog").toFile().list())
@@ -134,14 +149,10 @@ class FindingCatalogTest {
 
         String json = ReportCodec.writeForPage(cluster, List.of()).json();
 
-        assertThat(json)
-                .contains(
-                        """
+        assertThat(json).contains("""
                         "remedySteps":[{"command":"sudo docker exec -it holdfast holdfast address allow 10.0.0.9",\
-                        "comment":"on b, if no other device uses this address; otherwise correct the label"}]""",
-                        """
-                        "remedySteps":[{"text":"Run top and sudo docker stats on c, and limit the workload that overloads it."}]""")
-                .doesNotContain("evil");
+                        "comment":"on b, if no other device uses this address; otherwise correct the label"}]""", """
+                        "remedySteps":[{"text":"Run top and sudo docker stats on c, and limit the workload that overloads it."}]""").doesNotContain("evil");
     }
 
     @Test
@@ -218,6 +229,14 @@ class FindingCatalogTest {
                         ClusterReport.Agent.responding(
                                 Optional.of("b"), ReportCodec.readPeerReport("b", report.toString()), 0)),
                 Instant.EPOCH);
+    }
+
+    private static List<String> mainSources() throws IOException {
+        try (Stream<Path> files = Files.walk(Path.of("src/main/java"))) {
+            return files.filter(Files::isRegularFile)
+                    .map(file -> contentOf(file.toFile(), StandardCharsets.UTF_8))
+                    .toList();
+        }
     }
 
     /** Returns the default message of a code, followed by its variants. */
