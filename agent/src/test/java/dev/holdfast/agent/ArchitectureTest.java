@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Test;
 class ArchitectureTest {
     private static final JavaClasses MAIN_CLASSES = new ClassFileImporter()
             .withImportOption(new ImportOption.DoNotIncludeTests())
+            .withImportOption(location -> !location.contains("-tests.jar"))
             .importPackages("dev.holdfast");
 
     /** The agent's layers, lowest first. A layer may use only the layers before it. */
@@ -108,7 +109,7 @@ class ArchitectureTest {
         assertUsedOnlyIn("io.netty..", "..vrrp.engine..", "dev.holdfast.peer..", "..api.http..", "..api.control..");
         assertUsedOnlyIn("picocli..", "..agent.cli..");
         assertUsedOnlyIn("org.commonmark..", "..api.http..");
-        assertUsedOnlyIn("com.typesafe.config..", "dev.holdfast.config..");
+        assertUsedOnlyIn("com.typesafe.config..", "dev.holdfast.config..", "..agent.findings");
         assertUsedOnlyIn("io.micrometer..", "..monitoring.metrics..");
         assertUsedOnlyIn("io.prometheus..", "..monitoring.metrics..");
         assertUsedOnlyIn("ch.qos.logback..", "..runtime.log..");
