@@ -207,7 +207,7 @@ class IncidentTextsTest {
         cluster.run(120);
         finish(
                 "heal",
-                "Holdfast is recovering the Swarm (2 of 3 hosts are down)",
+                "Holdfast will recover the Swarm (2 of 3 hosts are down)",
                 "shop_db is still down, although cube03 has recovered the Swarm");
         assertThat(cluster.messageCount()).isLessThanOrEqualTo(4);
     }
@@ -580,7 +580,7 @@ class IncidentTextsTest {
                 .hasSize(2);
         finish(
                 "restart-in-outage",
-                "Holdfast is recovering the Swarm (2 of 3 hosts are down)",
+                "Holdfast will recover the Swarm (2 of 3 hosts are down)",
                 "shop_db is still down, although cube03 has recovered the Swarm");
     }
 

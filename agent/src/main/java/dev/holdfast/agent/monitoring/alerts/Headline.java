@@ -3,6 +3,7 @@ package dev.holdfast.agent.monitoring.alerts;
 import dev.holdfast.agent.findings.Definition.Trait;
 import dev.holdfast.agent.findings.Finding;
 import dev.holdfast.agent.findings.FindingCode;
+import dev.holdfast.agent.monitoring.problems.Problem;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
 import java.util.Comparator;
 import java.util.List;
@@ -27,15 +28,22 @@ record Headline(String text, Finding finding) {
 
     /** Chooses among the findings, of which there must be at least one. Of equally urgent ones, the first wins. */
     static Headline of(List<Finding> findings, ClusterReport report) {
-        Optional<String> handled = report.findings()
-                .flatMap(finding -> finding.handledTitle().stream())
-                .findFirst();
+        Optional<String> handled = findHandledTitle(report);
         Comparator<Finding> byUrgency = Comparator.comparing(finding -> urgencyOf(finding, handled.isPresent()));
         Finding first = findings.stream().min(byUrgency).orElseThrow();
         if (urgencyOf(first, handled.isPresent()) == Urgency.HANDLED) {
             return new Headline(handled.orElseThrow(), Finding.of(FindingCode.SWARM_NO_LEADER, Finding.SWARM));
         }
         return new Headline(first.blockedTitle().orElseGet(() -> report.headline(first)), first);
+    }
+
+    private static Optional<String> findHandledTitle(ClusterReport report) {
+        if (RecoveryOutlook.findHostAboutToForce(report.presence()).isPresent()) {
+            return Optional.of("Holdfast will recover the Swarm");
+        }
+        return report.findings()
+                .flatMap(finding -> finding.handledTitle().stream())
+                .findFirst();
     }
 
     private static Urgency urgencyOf(Finding finding, boolean isRecoveryAutomatic) {
@@ -48,6 +56,6 @@ record Headline(String text, Finding finding) {
         if (isRecoveryAutomatic && finding.is(Trait.HOST_INCIDENT)) {
             return Urgency.HANDLED;
         }
-        return finding.needsCriticalAlert() && finding.is(Trait.NEEDS_PERSON) ? Urgency.NEEDS_PERSON : Urgency.ORDINARY;
+        return Problem.isCritical(finding) && finding.is(Trait.NEEDS_PERSON) ? Urgency.NEEDS_PERSON : Urgency.ORDINARY;
     }
 }

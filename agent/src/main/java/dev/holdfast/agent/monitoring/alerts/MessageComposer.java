@@ -14,6 +14,7 @@ import dev.holdfast.agent.monitoring.problems.Problems;
 import dev.holdfast.agent.monitoring.problems.Transition;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
 import dev.holdfast.agent.monitoring.status.Presence;
+import dev.holdfast.agent.monitoring.status.ServiceList;
 import dev.holdfast.agent.monitoring.status.SwarmReport;
 import dev.holdfast.agent.runtime.text.HostCommands;
 import dev.holdfast.agent.runtime.text.Printable;
@@ -22,6 +23,7 @@ import dev.holdfast.agent.runtime.text.TextFormat;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -41,6 +43,7 @@ import java.util.stream.Stream;
 final class MessageComposer {
     private static final int MAX_LINE_LENGTH = 450;
     private static final int MAX_LIST_LENGTH = 400;
+    private static final int MAX_TITLE_LIST_LENGTH = 105;
     private static final int MAX_ITEMS = 3;
 
     /** Enough for about 30 open problems, and leaves room for the rest of the notification. */
@@ -49,6 +52,7 @@ final class MessageComposer {
     /** A failover is attributed to the loss of a host unless it happened more than this long before that loss. */
     private static final Duration FAILOVER_SLACK = Duration.ofSeconds(10);
 
+    private final News news;
     private final Problems problems;
     private final ClusterReport report;
     private final AlertHistory history;
@@ -75,10 +79,11 @@ final class MessageComposer {
     /** The IDs of the notices and of the failovers that the text mentions. */
     private final List<Integer> noticeIds = new ArrayList<>();
 
-    MessageComposer(Problems problems, AlertHistory history, Optional<String> httpOrigin, Instant now) {
-        this.problems = problems;
+    MessageComposer(News news, Optional<String> httpOrigin, Instant now) {
+        this.news = news;
+        this.problems = news.problems();
         this.report = problems.report();
-        this.history = history;
+        this.history = news.history();
         this.httpOrigin = httpOrigin;
         this.now = now;
     }
@@ -89,14 +94,31 @@ final class MessageComposer {
         Headline headline = chooseHeadline(unsent);
         boolean isAboutMain = headline.text().equals(report.headline(main));
         addProblems(unsent, /* hasOwnTitle= */ isAboutMain);
+        if (unsent.stream().map(News::groupOf).anyMatch(News.HOST_INCIDENT::equals)) {
+            addEarlierNews();
+        }
         String lostHosts = !isAboutMain && report.isAboutDownHost(main) ? " (" + report.headline(main) + ")" : "";
         return finish(AlertMessage.Kind.PROBLEM, levelOf(main), headline.text() + lostHosts);
+    }
+
+    /** Closes what has ended in the host incident before its new problems began. */
+    private void addEarlierNews() {
+        for (Event outcome : history.outcomes()) {
+            lines.add("Earlier: " + outcome.text());
+            noticeIds.add(DeliveryReceipt.id(outcome.key()));
+        }
+        List<Alert> cleared = news.clearedInHostIncident();
+        resolved.addAll(cleared);
+        if (!cleared.isEmpty()) {
+            lines.add("Resolved in the meantime: "
+                    + list(oneAlertPerKey(cleared).stream().map(this::describeOutcome), MAX_LIST_LENGTH));
+        }
     }
 
     /** Chooses the title and its runbook. News of a cause must not hide that the same cause still needs a person. */
     private Headline chooseHeadline(List<Problem> unsent) {
         Stream<Problem> related = problems.firing().stream()
-                .filter(problem -> problem.present() && problem.finding().is(Trait.NEEDS_PERSON))
+                .filter(problem -> problem.finding().is(Trait.NEEDS_PERSON))
                 .filter(problem -> problem.isEffect()
                         && unsent.stream()
                                 .map(Problem::finding)
@@ -108,54 +130,80 @@ final class MessageComposer {
         return headline;
     }
 
-    /** Announces one-off events other than a recovery, such as a changed setting. */
+    /** Announces one-off events, such as a changed setting. The title names the latest one of each subject. */
     Draft notice() {
-        List<Event> notices = history.notices().stream()
-                .filter(notice -> !AlertPolicy.isRecovery(notice))
-                .toList();
+        List<Event> notices = history.notices();
         Event latest = notices.getLast();
         addNotices(notices);
-        runbook = Optional.of(Runbooks.CLUSTER_CHANGED).filter(_ -> latest.kind() == Event.Kind.NOTICE);
+        if (latest.kind() == Event.Kind.NOTICE) {
+            runbook = Optional.of(Runbooks.CLUSTER_CHANGED);
+        }
         if (notices.size() == 1) {
             // The title of a single notice becomes the notification's title, so the text need not repeat it.
             latest.description().detail().ifPresent(detail -> lines.set(0, detail));
         }
-        return finish(
-                AlertMessage.Kind.NOTICE,
-                latest.kind().level(),
-                latest.description().title());
+        Map<String, String> titles = new LinkedHashMap<>();
+        notices.forEach(notice ->
+                titles.put(notice.description().subject(), notice.description().title()));
+        Event.Level level = Collections.min(
+                notices.stream().map(notice -> notice.kind().level()).toList());
+        return finish(AlertMessage.Kind.NOTICE, level, join(titles.values().stream(), MAX_TITLE_LIST_LENGTH));
     }
 
     /** Announces a completed recovery, along with the alerts that it has resolved and the problems that remain. */
-    Draft recovery(List<Problem> unsent, List<Alert> ended) {
-        List<Event> recoveries =
-                history.notices().stream().filter(AlertPolicy::isRecovery).toList();
-        addNotices(recoveries);
+    Draft recovery(List<Problem> unsent) {
+        List<Alert> ended = news.clearedInHostIncident();
+        addNotices(history.outcomes());
         addResolved(ended);
-        String title = recoveries.getLast().host() + " has recovered the Swarm";
+        // A later outcome may have undone the recovery, for example because its side of a partition has yielded.
+        Event latest = history.outcomes().getLast();
+        String title = latest.kind() == Event.Kind.RECOVERED
+                ? latest.host() + " has recovered the Swarm"
+                : latest.description().title();
         if (!unsent.isEmpty()) {
             Headline headline = chooseHeadline(unsent);
             addProblems(unsent, /* hasOwnTitle= */ false);
             String problem = headline.finding().is(Trait.SERVICE_FAULT) ? describeServices(unsent) : headline.text();
             return finish(
-                    AlertMessage.Kind.PROBLEM, levelOf(unsent.getFirst().finding()), problem + ", although " + title);
+                    AlertMessage.Kind.PROBLEM,
+                    levelOf(unsent.getFirst().finding()),
+                    latest.kind() == Event.Kind.RECOVERED ? problem + ", although " + title : problem);
         }
+
         addStillOpen();
         if (ended.stream().anyMatch(MessageComposer::isAboutHost)) {
             return finish(AlertMessage.Kind.RESOLVED, Event.Level.OK, withOpenError(resolvedTitle(ended)));
         }
         problems.firing().stream()
-                .filter(problem -> problem.present() && problem.finding().code() == FindingCode.HOST_UNREACHABLE)
+                .filter(Problem::isAboutHost)
                 .findFirst()
                 .ifPresent(lostHost -> addActions(lostHost.cause()));
         return finish(AlertMessage.Kind.NOTICE, Event.Level.WARNING, title);
     }
 
     /** Resolves alerts, and lists what is still open. It makes no claim about the rest of the cluster. */
-    Draft resolved(List<Alert> ended) {
+    Draft resolved(List<Alert> due) {
+        List<Alert> ended = due;
+        if (due.stream().anyMatch(alert -> alert.group().equals(News.HOST_INCIDENT))) {
+            addNotices(history.outcomes());
+            ended = Stream.concat(due.stream(), news.clearedInHostIncident().stream())
+                    .distinct()
+                    .toList();
+        }
         addResolved(ended);
         addStillOpen();
         return finish(AlertMessage.Kind.RESOLVED, Event.Level.OK, withOpenError(resolvedTitle(ended)));
+    }
+
+    /** Takes the place of the all-clear for a service whose data is still on another host. */
+    Draft backWithoutData(Finding dataProblem) {
+        lines.add(dataProblem.text());
+        addActions(dataProblem);
+        runbook = Runbooks.linkFor(dataProblem.code());
+        return finish(
+                AlertMessage.Kind.NOTICE,
+                Event.Level.WARNING,
+                dataProblem.subject() + " is running, but not with all of its data");
     }
 
     /** Announces failovers whose cause ended too quickly to raise an alert. */
@@ -169,9 +217,8 @@ final class MessageComposer {
     /** Adds the most urgent open error, because a title with only good news would suggest that all is well. */
     private String withOpenError(String title) {
         List<Finding> errors = problems.firing().stream()
-                .filter(Problem::present)
                 .map(Problem::finding)
-                .filter(Finding::needsCriticalAlert)
+                .filter(Problem::isCritical)
                 .toList();
         return errors.isEmpty()
                 ? title
@@ -197,45 +244,84 @@ final class MessageComposer {
             lines.add(
                     self() + " cannot reach " + Presence.names(report.presence().down()) + ".");
         } else {
-            lines.add(
-                    hasOwnTitle
-                            ? main.finding().detail().orElse("")
-                            : main.finding().text());
+            lines.add(hasOwnTitle ? main.finding().detail().orElse("") : textOf(main.finding()));
         }
         List<Failover> failovers = history.failovers().stream()
                 .filter(failover -> follows(failover, main))
                 .toList();
         if (main.finding().code() == FindingCode.HOST_UNREACHABLE) {
             lines.add(lines.removeLast() + " " + describeVips(failovers));
-            if (!report.reportsMissingLeader() && !report.presence().isIsolated()) {
+            if (!report.reportsMissingLeader()
+                    && !problems.isRepairing()
+                    && !report.presence().isIsolated()) {
                 lines.add(describeImpactOfLoss(main.finding(), hostIsDown));
             }
-        } else if (!failovers.isEmpty()
-                && main.finding().isError()
-                && !main.finding().is(Trait.CONFLICT)) {
+        } else if (!failovers.isEmpty() && main.finding().isError() && !Problem.isConflict(main.finding())) {
             lines.add(describeVips(failovers));
         }
         lines.addAll(describe(findings.stream()
                 .skip(1)
                 .filter(finding -> !(hostIsDown && report.isAboutDownHost(finding)))
                 .toList()));
-        if (hostIsDown) {
-            report.describeStoppedServices().ifPresent(lines::add);
+        if (unsent.stream().map(News::groupOf).anyMatch(News.HOST_INCIDENT::equals)) {
+            describeServicesWithoutLeader().ifPresent(lines::add);
         }
-        lines.addAll(describe(report.findings()
-                .filter(finding -> finding.code() == FindingCode.RECOVERY_IN_PROGRESS)
-                .toList()));
+        addRecoveryInProgress();
         // The latest notification must not suggest that an earlier problem no longer needs a person.
         boolean stillNeedsPerson = problems.firing().stream()
-                .filter(problem -> problem.present() && problem.finding().isError())
-                .filter(problem -> problem.finding().is(Trait.NEEDS_PERSON)
-                        || problem.finding().is(Trait.ENDANGERS_DATA))
-                .anyMatch(problem ->
-                        history.open().stream().anyMatch(alert -> alert.id().equals(problem.id())));
+                .filter(problem -> problem.finding().isError() && news.isAnnounced(problem))
+                .anyMatch(problem -> problem.finding().is(Trait.NEEDS_PERSON)
+                        || problem.finding().is(Trait.ENDANGERS_DATA));
         if (stillNeedsPerson) {
             addStillOpen();
         }
         unsent.stream().map(Problem::cause).distinct().limit(MAX_ITEMS).forEach(this::addActions);
+    }
+
+    /** Says which services have stopped. Without a leader, there are no findings about services. */
+    private Optional<String> describeServicesWithoutLeader() {
+        Optional<String> stopped = report.describeStoppedServices();
+        if (stopped.isPresent() || !report.reportsMissingLeader() || !report.isLeaderless()) {
+            return stopped;
+        }
+        List<ServiceList.Service> services =
+                report.serviceList().map(ServiceList::services).orElse(List.of());
+        List<String> lost = services.stream()
+                .filter(service -> service.state() == ServiceList.State.HOST_DOWN)
+                .map(ServiceList.Service::name)
+                .toList();
+        if (!lost.isEmpty()) {
+            return Optional.of(Printable.shortLine("Not running: " + String.join(", ", lost) + "."));
+        }
+        // The last known placement says nothing about a service that was between two tasks.
+        boolean isMeasured =
+                report.presence().views().anyMatch(swarm -> swarm.services().isPresent())
+                        && services.stream()
+                                .noneMatch(service -> service.hosts().isEmpty()
+                                        && service.desired().isPresent());
+        return isMeasured || services.isEmpty()
+                ? Optional.empty()
+                : Optional.of("Services may be down, because Holdfast cannot check them until there is a leader.");
+    }
+
+    private void addRecoveryInProgress() {
+        Optional<String> forcer = RecoveryOutlook.findHostAboutToForce(report.presence());
+        if (forcer.isPresent()) {
+            lines.add(
+                    forcer.get() + " checks once more that the other managers are gone before it forces a new cluster,"
+                            + " which restarts Docker and the containers on that host.");
+            return;
+        }
+        lines.addAll(describe(report.findings()
+                .filter(finding -> finding.code() == FindingCode.RECOVERY_IN_PROGRESS)
+                .toList()));
+    }
+
+    /** Leaves out the outlook for a lost quorum while {@link #addRecoveryInProgress} has a more exact one. */
+    private String textOf(Finding finding) {
+        boolean isAboutToForce =
+                RecoveryOutlook.findHostAboutToForce(report.presence()).isPresent();
+        return isAboutToForce && Transition.isLostQuorum(finding) ? finding.title() + "." : finding.text();
     }
 
     /** States the impact of a lost host on a cluster whose Swarm, if it has one, has not lost its quorum. */
@@ -283,17 +369,13 @@ final class MessageComposer {
         }
     }
 
-    /**
-     * Describes the end of an alert. The history's text is preferred, because it states the duration if that is known.
-     */
+    /** Describes the end of an alert. For a host that is back, the history states the duration if that is known. */
     private String describeEnd(Alert alert) {
-        String outcome = (hasReturned(alert) ? "" : "Resolved: ") + describeOutcome(alert) + ".";
-        if (isAboutHost(alert) && !hasReturned(alert)) {
-            return outcome;
+        if (!hasReturned(alert)) {
+            return "Resolved: " + describeOutcome(alert) + ".";
         }
-        return Optional.ofNullable(history.ends().get(alert.id()))
-                .map(Event::text)
-                .orElse(outcome);
+        Event end = history.ends().get(alert.id());
+        return end != null && end.kind() == Event.Kind.HOST_BACK ? end.text() : describeOutcome(alert) + ".";
     }
 
     private String describeOutcome(Alert alert) {
@@ -337,27 +419,27 @@ final class MessageComposer {
         }
     }
 
-    /** Returns the current title of each problem that is open after this notification, by key. */
+    /** Returns the current title of each problem that is open and has not cleared, by key. */
     private Map<String, String> findOpen() {
         Map<String, String> titles = new LinkedHashMap<>();
-        problems.firing().stream()
-                .filter(Problem::present)
-                .forEach(problem -> titles.putIfAbsent(problem.key(), report.headline(problem.finding())));
-        history.open().stream()
-                .filter(alert -> !resolved.contains(alert))
-                .forEach(alert -> titles.putIfAbsent(alert.key(), describeUndetected(alert)));
+        for (Problem problem : problems.all()) {
+            if (problem.isPresent() && (problem.isFiring() || news.isAnnounced(problem))) {
+                titles.putIfAbsent(problem.key(), report.headline(problem.finding()));
+            }
+        }
+        for (Alert alert : history.open()) {
+            if (!resolved.contains(alert) && !isKnownToBeOver(alert)) {
+                titles.putIfAbsent(alert.key(), alert.title() + " (last known state)");
+            }
+        }
         return titles;
     }
 
-    /** Describes an open alert whose problem is not in the current report. */
-    private String describeUndetected(Alert alert) {
-        boolean hasCleared = problems.find(alert.id())
-                .filter(problem -> problem.goneSince().isPresent() || problem.stage() == Problem.Stage.RESOLVED)
-                .isPresent();
-        return alert.title()
-                + (hasCleared
-                        ? " (this has just cleared, and will be resolved if it does not recur)"
-                        : " (last known state)");
+    /** Returns whether this host, or another one, has seen the end of an alert that the report lacks. */
+    private boolean isKnownToBeOver(Alert alert) {
+        return problems.find(alert.id()).filter(Problem::lastSeenGone).isPresent()
+                || history.ends().containsKey(alert.key())
+                || Transition.confirmEnd(alert.toFinding(), report).isPresent();
     }
 
     /** Omits a service's outage if its general problem is listed too, because the reader sees them as one item. */
@@ -373,9 +455,9 @@ final class MessageComposer {
     }
 
     /** Returns one line for each finding or, if there are many, a single line with only their titles. */
-    private static List<String> describe(List<Finding> findings) {
+    private List<String> describe(List<Finding> findings) {
         return findings.size() < MAX_ITEMS
-                ? findings.stream().map(Finding::text).toList()
+                ? findings.stream().map(this::textOf).toList()
                 : List.of(list(findings.stream().map(Finding::title), MAX_LIST_LENGTH));
     }
 
@@ -425,11 +507,15 @@ final class MessageComposer {
     }
 
     private static Event.Level levelOf(Finding finding) {
-        return finding.needsCriticalAlert() ? Event.Level.ERROR : Event.Level.WARNING;
+        return Problem.isCritical(finding) ? Event.Level.ERROR : Event.Level.WARNING;
     }
 
     /** Lists in one sentence the titles that fit into the given number of characters, and counts the rest. */
     private static String list(Stream<String> titles, int maxLength) {
+        return join(titles, maxLength) + ".";
+    }
+
+    private static String join(Stream<String> titles, int maxLength) {
         List<String> all = titles.distinct()
                 .map(title -> Printable.truncate(title, maxLength))
                 .toList();
@@ -439,7 +525,7 @@ final class MessageComposer {
             shown++;
         }
         return String.join("; ", all.subList(0, shown))
-                + (all.size() > shown ? "; and " + (all.size() - shown) + " more." : ".");
+                + (all.size() > shown ? "; and " + (all.size() - shown) + " more" : "");
     }
 
     private static String oneLine(Stream<String> sentences) {
@@ -469,10 +555,11 @@ final class MessageComposer {
                 .map(problem -> new Alert(
                         problem.id(),
                         problem.finding().title(),
-                        AlertPolicy.groupOf(problem),
+                        News.groupOf(problem),
                         problem.finding().host(),
                         self()))
                 .toList();
+        resolved.addAll(news.superseded());
         Map<String, String> open = findOpen();
         AlertMessage message = new AlertMessage(
                 kind,

@@ -97,6 +97,12 @@ final class Notifier {
             activePolicy.onFailure(now());
             return;
         }
+        // A probe can take several seconds, in which the cluster may have changed.
+        Problems newer = pendingUpdate.getAndSet(null);
+        if (newer != null) {
+            draft = activePolicy.evaluate(newer, history.alertHistory(target.configKey()), now());
+            idle = activePolicy.isIdle();
+        }
         if (draft.isEmpty()) {
             return;
         }

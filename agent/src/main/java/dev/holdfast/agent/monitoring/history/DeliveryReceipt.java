@@ -28,7 +28,7 @@ public record DeliveryReceipt(List<Alert> firing, List<String> resolved, List<In
      * A problem that a receiver has been notified of.
      *
      * @param id the {@linkplain Problem#id id} of the problem
-     * @param group the name that the alerts of one incident share; see {@code AlertPolicy}
+     * @param group the name that the alerts of one incident share; see {@code News}
      * @param reporter the host that reported the finding, unless it comes from comparing several hosts
      * @param sender the host that sent the notification
      */

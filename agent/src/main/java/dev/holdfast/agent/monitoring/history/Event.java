@@ -80,7 +80,7 @@ public record Event(
 
         /** Returns whether events of this kind cause a notification of their own. */
         boolean isAnnounced() {
-            return this == NOTICE || this == RECOVERED || this == CLUSTER_RESTART;
+            return this == NOTICE || this == CLUSTER_RESTART;
         }
 
         public Level level() {

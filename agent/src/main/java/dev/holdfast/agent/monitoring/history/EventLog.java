@@ -1,6 +1,7 @@
 package dev.holdfast.agent.monitoring.history;
 
 import dev.holdfast.agent.findings.Finding;
+import dev.holdfast.agent.monitoring.problems.OpenAlert;
 import dev.holdfast.agent.monitoring.problems.Problems;
 import dev.holdfast.swarm.core.time.Timestamp;
 import java.time.Duration;
@@ -127,6 +128,10 @@ final class EventLog {
         List<LocalEvent> events = new ArrayList<>(timeline.toEvents(host, problems));
         timeline.findClusterRestart(problems.report().presence(), logicalTime()).ifPresent(events::add);
         List<LogEntry> _ = write(host, events);
+    }
+
+    synchronized List<OpenAlert> openAlerts() {
+        return Receipts.findOpenAlerts(timeline.entries());
     }
 
     synchronized AlertHistory alertHistory(String receiver) {

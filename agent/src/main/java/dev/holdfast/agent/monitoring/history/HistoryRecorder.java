@@ -1,6 +1,7 @@
 package dev.holdfast.agent.monitoring.history;
 
 import dev.holdfast.agent.findings.Finding;
+import dev.holdfast.agent.monitoring.problems.OpenAlert;
 import dev.holdfast.agent.monitoring.problems.Problems;
 import dev.holdfast.agent.runtime.schedule.Scheduler;
 import dev.holdfast.swarm.api.Peers;
@@ -166,6 +167,11 @@ public final class HistoryRecorder implements AutoCloseable {
     private void write(LocalEvent event) {
         log.write(hostName.get(), List.of(event));
         job.wake();
+    }
+
+    /** Returns the alerts that any host has sent to any receiver, and that no host has resolved. */
+    public List<OpenAlert> openAlerts() {
+        return log.openAlerts();
     }
 
     /** Returns what was last sent to an alert receiver, and what has happened since. */

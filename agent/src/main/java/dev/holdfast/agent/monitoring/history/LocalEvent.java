@@ -36,6 +36,7 @@ record LocalEvent(
         Optional<DeliveryReceipt> receipt) {
 
     private static final int MAX_KEY_LENGTH = 300;
+    private static final String OUTCOME_PREFIX = "outcome/";
 
     /** How an event relates to other events with the same key. */
     enum Phase implements LabeledEnum {
@@ -83,6 +84,14 @@ record LocalEvent(
 
     static LocalEvent notice(String key, Description description) {
         return new LocalEvent(Phase.ONE_OFF, Event.Kind.NOTICE, key, description, Duration.ZERO);
+    }
+
+    /**
+     * Returns an event that says how a recovery or a quarantine has turned out. Several hosts may record it under the
+     * same name. It causes no notification, but the next one about the hosts includes it.
+     */
+    static LocalEvent outcome(String name, Description description, Duration age) {
+        return new LocalEvent(Phase.ONE_OFF, Event.Kind.ACTED, OUTCOME_PREFIX + name, description, age);
     }
 
     static LocalEvent agentStarted(String host, boolean justBooted) {
@@ -143,7 +152,7 @@ record LocalEvent(
         if (start) {
             phase = inMinority ? Phase.START_IN_MINORITY : Phase.START;
         } else {
-            phase = transition.problem().continuous() ? Phase.END : Phase.END_UNTIMED;
+            phase = transition.continuous() ? Phase.END : Phase.END_UNTIMED;
         }
         return new LocalEvent(
                 phase,
@@ -164,6 +173,10 @@ record LocalEvent(
                         ? new Description(found.subject(), found.title(), Transition.detailOf(found))
                         : Description.of(found.subject(), Transition.describeEnd(found, found.title())))
                 .or(() -> description);
+    }
+
+    boolean isOutcome() {
+        return kind == Event.Kind.RECOVERED || key.startsWith(OUTCOME_PREFIX);
     }
 
     boolean isAboutLossOf(String host) {

@@ -30,7 +30,7 @@ import java.util.Set;
  */
 final class OperationEvents {
     /** Older operations are ignored: their events may have been evicted from the log, and would be recorded again. */
-    private static final Duration MAX_OPERATION_AGE = Duration.ofHours(1);
+    static final Duration MAX_OPERATION_AGE = Duration.ofHours(1);
 
     /** A recovery that has no outcome after this time is recorded as not completed. */
     private static final Duration MAX_RECOVERY_TIME = Duration.ofMinutes(15);
@@ -49,6 +49,8 @@ final class OperationEvents {
 
     /** The event keys that the previous call has handled. After a restart, only the log prevents duplicates. */
     private Set<String> recordedOperationKeys = Set.of();
+
+    private final OutcomeEvents outcomes = new OutcomeEvents();
 
     /**
      * Returns events for the new operations in the self-healing journal, including one that a crash has interrupted.
@@ -88,6 +90,12 @@ final class OperationEvents {
                     Duration age = world.now().since(entry.endedAt());
                     events.add(new LocalEvent(LocalEvent.Phase.ONE_OFF, Event.Kind.ACTED, pinKey, text, age));
                 }
+            }
+        }
+        for (LocalEvent outcome : outcomes.collect(self, world)) {
+            recentKeys.add(outcome.key());
+            if (isNew(outcome.key(), timeline)) {
+                events.add(outcome);
             }
         }
         recordedOperationKeys = recentKeys;
@@ -181,7 +189,9 @@ final class OperationEvents {
                             : text,
                     Duration.ZERO));
         }
-        if (isRecorded(completedKey, timeline)) {
+        boolean hasLeft =
+                world.history().after(force).lastExecuted(Action.LEAVE).isPresent();
+        if (isRecorded(completedKey, timeline) || (hasLeft && force.succeeded())) {
             return Optional.empty();
         }
         Timestamp end = force.failed() ? force.endedAt() : world.now();

@@ -73,7 +73,7 @@ final class Timeline {
     /** For each run (agent process), how far its wall clock had been stepped in total by its last entry. */
     private final Map<String, Duration> clockStepByRun = new HashMap<>();
 
-    /** The notices shown so far. Several hosts may record the same notice. */
+    /** The notices and outcomes shown so far. Several hosts may record the same one. */
     private final Set<String> noticeKeys = new HashSet<>();
 
     /** The hosts whose agent has recorded a start, and no stop since. */
@@ -256,6 +256,11 @@ final class Timeline {
             case NOTICE, CLUSTER_RESTART -> {
                 boolean isFirstCopy = noticeKeys.add(event.key());
                 if (!isFirstCopy) {
+                    return;
+                }
+            }
+            case ACTED -> {
+                if (event.isOutcome() && !noticeKeys.add(event.key())) {
                     return;
                 }
             }

@@ -1,36 +1,33 @@
 package dev.holdfast.agent.monitoring.problems;
 
+import dev.holdfast.agent.findings.Definition.Evidence;
 import dev.holdfast.agent.findings.Definition.Trait;
 import dev.holdfast.agent.findings.Finding;
 import dev.holdfast.agent.findings.FindingCode;
 import dev.holdfast.swarm.core.time.Timestamp;
-import java.time.Duration;
-import java.util.Optional;
 
 /**
- * A finding that the {@link ProblemTracker} follows over time.
+ * A finding that the {@link ProblemTracker} follows over time. A service can have two problems at once: a
+ * <em>general</em> one for any of its faults, and an <em>outage</em> while it is completely down. They have the same
+ * {@link #key}, but different IDs, so that an outage causes a new alert even if the service was already degraded.
  *
+ * @param id the {@link #key}, with a prefix if this is an outage
  * @param finding the latest finding
  * @param cause its root cause with all effects, which may be the finding itself
  * @param since when the problem began
- * @param present whether the latest report contains the finding. If not, the problem is ending or cannot be measured
- * @param goneSince when a report first confirmed that the problem was gone
- * @param relapse whether the problem has come back shortly after it was resolved
- * @param continuous whether this agent has seen the problem without a gap. Otherwise the history cannot state how long
- *     a host was unreachable
- * @param outage whether this tracks a service's total outage. An outage is tracked separately from the service's
- *     general problem, so that it causes a new alert even if the service was already degraded
+ * @param sighting what the latest report says about the problem
+ * @param lastSeenGone whether the latest report that could measure the problem has shown it to be gone
+ * @param flapping whether the problem has come back shortly after it had cleared
  */
 public record Problem(
+        String id,
         Finding finding,
         Finding cause,
         Stage stage,
         Timestamp since,
-        boolean present,
-        Optional<Timestamp> goneSince,
-        boolean relapse,
-        boolean continuous,
-        boolean outage) {
+        Sighting sighting,
+        boolean lastSeenGone,
+        boolean flapping) {
 
     private static final String OUTAGE_PREFIX = "outage/";
 
@@ -42,8 +39,37 @@ public record Problem(
         PENDING,
         /** The problem has outlasted its delay. It keeps firing through short gaps, and while it cannot be measured. */
         FIRING,
-        /** The problem has fired and ended. It is remembered for a while, in case it comes back. */
+        /** The problem has an open alert, but this agent has not seen it fire. It ends like a firing one. */
+        INHERITED,
+        /** The problem has ended for the log, the history and the metrics. Its alert stays open in case it returns. */
+        CLEARED,
+        /** The problem has been gone for long enough to resolve its alert. */
         RESOLVED
+    }
+
+    /** What one report says about a problem. */
+    public enum Sighting {
+        PRESENT,
+        GONE,
+        /** The report lacks the finding, but would also lack it if it were still true. */
+        UNKNOWN
+    }
+
+    /** Returns whether the finding needs a critical alert. Damage to data does so even after its cause has passed. */
+    public static boolean isCritical(Finding finding) {
+        return finding.isError() || finding.is(Trait.ENDANGERS_DATA);
+    }
+
+    /**
+     * Returns whether two hosts claim the same role. Unlike the loss of a host, such an error lasts until a person acts,
+     * and no single reporter can vouch for its end.
+     */
+    public static boolean isConflict(Finding finding) {
+        Evidence evidence = finding.code().definition().evidence();
+        return finding.isError()
+                && finding.is(Trait.NEEDS_PERSON)
+                && !finding.is(Trait.HOST_INCIDENT)
+                && (evidence == Evidence.ANY_REPORT || evidence == Evidence.LEADER);
     }
 
     /**
@@ -76,12 +102,11 @@ public record Problem(
     }
 
     public String key() {
-        return key(finding.code(), finding.subject());
+        return keyOf(id);
     }
 
-    /** Returns a unique ID: the {@link #key}, with a prefix if this is an outage. */
-    public String id() {
-        return id(finding, outage);
+    boolean outage() {
+        return isOutage(id);
     }
 
     static String id(Finding finding, boolean outage) {
@@ -97,19 +122,16 @@ public record Problem(
         return finding.code() != cause.code();
     }
 
-    Problem inStage(Stage next) {
-        return new Problem(finding, cause, next, since, present, goneSince, relapse, continuous, outage);
+    public boolean isPresent() {
+        return sighting == Sighting.PRESENT;
     }
 
-    Problem asOutage() {
-        return new Problem(finding, cause, stage, since, present, goneSince, relapse, continuous, /* outage= */ true);
+    /** Returns whether the problem has ended, and the latest report confirms that. */
+    public boolean hasCleared() {
+        return sighting == Sighting.GONE && (stage == Stage.CLEARED || stage == Stage.RESOLVED);
     }
 
-    Problem absent(Optional<Timestamp> gone) {
-        return new Problem(finding, cause, stage, since, /* present= */ false, gone, relapse, continuous, outage);
-    }
-
-    boolean isGoneFor(Duration time, Timestamp now) {
-        return goneSince.filter(gone -> gone.hasReachedAge(time, now)).isPresent();
+    public boolean isAboutHost() {
+        return finding.code() == FindingCode.HOST_UNREACHABLE;
     }
 }

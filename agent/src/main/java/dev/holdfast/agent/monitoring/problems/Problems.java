@@ -2,23 +2,62 @@ package dev.holdfast.agent.monitoring.problems;
 
 import dev.holdfast.agent.findings.Finding;
 import dev.holdfast.agent.findings.FindingCode;
+import dev.holdfast.agent.monitoring.problems.Problem.Sighting;
+import dev.holdfast.agent.monitoring.problems.Problem.Stage;
 import dev.holdfast.agent.monitoring.status.ClusterReport;
+import dev.holdfast.swarm.core.time.Timestamp;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/**
- * The state of the {@link ProblemTracker} after one report.
- *
- * @param all the problems that are open or have only just ended, errors and causes first
- * @param transitions what has started or ended with this report
- */
-public record Problems(ClusterReport report, List<Problem> all, List<Transition> transitions) {
+/** The state of the {@link ProblemTracker} after one report. Immutable. */
+public final class Problems {
 
-    /** Returns the problems that are firing, except those that are about to be resolved. */
+    private final ClusterReport report;
+    private final List<Problem> all;
+    private final Map<String, Problem> byId;
+    private final List<Transition> transitions;
+    private final Expectations expectations;
+
+    Problems(ClusterReport report, List<Problem> all, List<Transition> transitions, Expectations expectations) {
+        this.report = report;
+        this.all = all;
+        this.byId = all.stream().collect(Collectors.toMap(Problem::id, problem -> problem));
+        this.transitions = transitions;
+        this.expectations = expectations;
+    }
+
+    public ClusterReport report() {
+        return report;
+    }
+
+    /** Returns the problems in all stages, errors and causes first. */
+    public List<Problem> all() {
+        return all;
+    }
+
+    /** Returns what has started or stopped firing with this report. */
+    public List<Transition> transitions() {
+        return transitions;
+    }
+
+    public Optional<Problem> find(String id) {
+        return Optional.ofNullable(byId.get(id));
+    }
+
+    /** Returns the firing problems that the report contains. */
     public List<Problem> firing() {
         return all.stream()
-                .filter(problem -> problem.isFiring() && problem.goneSince().isEmpty())
+                .filter(problem -> problem.isFiring() && problem.isPresent())
+                .toList();
+    }
+
+    /** Returns the {@link #firing} problems that deserve an alert, because they are not expected. */
+    public List<Problem> unexpected() {
+        return firing().stream()
+                .filter(problem -> !expectations.mutes(problem) && !expectations.mayStemFromIsolation(problem))
                 .toList();
     }
 
@@ -36,37 +75,45 @@ public record Problems(ClusterReport report, List<Problem> all, List<Transition>
         return Stream.concat(causes, notes).filter(finding -> !finding.remote()).toList();
     }
 
-    /** Returns whether nothing is about to change: no problem is pending or ending, and no recovery is running. */
+    /** Returns whether the problem will be resolved within about a minute, unless it comes back. */
+    public boolean isEnding(Problem problem) {
+        if (problem.sighting() == Sighting.UNKNOWN) {
+            return new Measurability(report).isStarting(problem.finding().subject());
+        }
+        boolean isOnProbation = problem.stage() == Stage.CLEARED && problem.flapping();
+        return problem.sighting() == Sighting.GONE && problem.stage() != Stage.RESOLVED && !isOnProbation;
+    }
+
+    /** Returns whether nothing is about to change: no problem is pending or ending, and no repair is running. */
     public boolean isStable() {
-        return !report.has(FindingCode.RECOVERY_IN_PROGRESS)
+        return !isRepairing()
                 && all.stream()
-                        .noneMatch(problem -> problem.stage() == Problem.Stage.PENDING
-                                || problem.goneSince().isPresent());
+                        .noneMatch(problem -> problem.stage() == Stage.PENDING
+                                || (problem.sighting() == Sighting.GONE && problem.stage() != Stage.RESOLVED));
     }
 
-    public Optional<Problem> find(String id) {
-        return all.stream().filter(problem -> problem.id().equals(id)).findFirst();
+    /** Returns whether Holdfast is recovering the Swarm, or is merging its two sides after a partition. */
+    public boolean isRepairing() {
+        return new Measurability(report).isRepairing();
     }
 
-    /** Returns whether the report would contain the finding if it were still true. */
-    public boolean canMeasure(Finding finding) {
-        return ProblemTracker.canMeasure(finding, report);
-    }
-
-    /**
-     * Returns whether an untracked finding may only be missing from the report because some host is not responding.
-     * This adds to {@link #canMeasure} for conflicts (two MASTERs or two leaders), because that host may be
-     * one of the two.
-     */
-    public boolean mayBeHidden(Finding finding) {
-        return ProblemTracker.mayBeHiddenByAnyHost(finding, report);
+    /** Returns whether this host has only just reconnected, so that it may not know what the others have sent. */
+    public boolean isReconnecting() {
+        return expectations.isReconnecting();
     }
 
     /** Returns the state as if there were no problem with that code. */
     public Problems without(FindingCode code) {
-        return new Problems(
-                report,
-                all.stream().filter(problem -> problem.finding().code() != code).toList(),
-                transitions);
+        List<Problem> others =
+                all.stream().filter(problem -> problem.finding().code() != code).toList();
+        return new Problems(report, others, transitions, expectations);
+    }
+
+    Timestamp at() {
+        return expectations.now();
+    }
+
+    Problems withoutTransitions() {
+        return new Problems(report, all, List.of(), expectations);
     }
 }

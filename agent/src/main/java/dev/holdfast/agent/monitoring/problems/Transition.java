@@ -22,9 +22,11 @@ import java.util.Optional;
  * @param finding what has started. For an end, this is the {@linkplain #confirmEnd confirmed} finding, or else the one
  *     with which the problem began, so that it ends under the same name
  * @param returned whether a host or the leader is confirmed to be back
+ * @param continuous whether this agent has seen the problem without a gap. Otherwise the history cannot state how long
+ *     a host was unreachable
  * @param age how long ago it happened; the tracker confirms a change only after a delay
  */
-public record Transition(Problem problem, Finding finding, boolean returned, Duration age) {
+public record Transition(Problem problem, Finding finding, boolean returned, boolean continuous, Duration age) {
 
     /** Returns whether the finding says that the whole Swarm has no leader. */
     public static boolean isLostQuorum(Finding finding) {

@@ -46,6 +46,9 @@ public final class ClusterMonitor {
 
     private volatile Optional<Problems> latest = Optional.empty();
 
+    /** The latest report, which is newer than that of {@link #latest} if the tracker has skipped it. */
+    private volatile Optional<ClusterReport> latestReport = Optional.empty();
+
     /** The {@link System#nanoTime} at which the poll for {@link #latest} began. */
     private volatile long polledNanos;
 
@@ -83,13 +86,13 @@ public final class ClusterMonitor {
         if (!idle || System.nanoTime() - polledNanos > MAX_AGE_WHILE_HEALTHY.toNanos()) {
             Optional<ClusterReport> _ = refresh();
         }
-        latest.ifPresent(alerts::update);
+        latest().ifPresent(alerts::update);
     }
 
     /** Polls all hosts, which may take seconds. Returns empty if this host's event loop does not respond. */
     public Optional<ClusterReport> refresh() {
         long began = System.nanoTime();
-        return statusService.collect().map(report -> track(report, began).report());
+        return statusService.collect().map(report -> track(report, began));
     }
 
     /** Like {@link #refresh}, but reuses a recent report while neither this host nor a heartbeat shows a change. */
@@ -104,7 +107,7 @@ public final class ClusterMonitor {
         // Keep polling for a while after a change, because the other hosts may need a moment to reflect it. Even
         // without a change, the report is reused only while it is younger than the poll interval.
         boolean settled = now - changedNanos > POLL_INTERVAL.toNanos() && now - polledNanos < POLL_INTERVAL.toNanos();
-        return settled && latest.isPresent() ? latest.map(Problems::report) : refresh();
+        return settled && latestReport.isPresent() ? latestReport : refresh();
     }
 
     /**
@@ -141,18 +144,20 @@ public final class ClusterMonitor {
         return latest.filter(_ -> System.nanoTime() - polledNanos < MAX_RESULT_AGE.toNanos());
     }
 
-    private synchronized Problems track(ClusterReport report, long began) {
-        if (latest.isPresent() && began - polledNanos < 0) {
+    private synchronized ClusterReport track(ClusterReport report, long began) {
+        if (latestReport.isPresent() && began - polledNanos < 0) {
             // A poll that began later has overtaken this one.
-            return latest.get();
+            return latestReport.get();
         }
-        Problems problems = tracker.update(report, HealClock.system().timestamp());
+        Problems problems =
+                tracker.update(report, history.openAlerts(), HealClock.system().timestamp());
         latest = Optional.of(problems);
+        latestReport = Optional.of(report);
         polledNanos = began;
         for (Transition transition : problems.transitions()) {
             LOG.atLevel(transition.isStart() ? Level.WARN : Level.INFO).log("{}", transition.logLine());
         }
         history.recordTransitions(problems);
-        return problems;
+        return report;
     }
 }

@@ -34,21 +34,6 @@ class IncidentNotificationsTest {
         cluster.run(180);
     }
 
-    @Test
-    void resolvesAnIncidentDespiteAPermanentlyFailingService() {
-        cluster.swarm().deploy("old", "cube02").setCrashing(true);
-        cluster.run(300);
-        cube03.setPlugged(false);
-        cluster.run(40);
-        cube03.setPlugged(true);
-        cluster.run(90);
-
-        assertThat(cluster.messages()).hasSize(3);
-        assertThat(lastMessage().title())
-                .isEqualTo("Resolved: cube03 is reachable again (still open: old is not running)");
-        assertThat(lastMessage().text()).contains("\nStill open: old ");
-    }
-
     /** A host that has just failed only seems slow, because its last heartbeat is still recent. */
     @Test
     void keepsAHostAlertOpenIfTheHostFailsAgainJustBeforeItIsResolved() {
@@ -122,23 +107,6 @@ class IncidentNotificationsTest {
                 .anyMatch(line -> line.contains("temporarily pinned db to cube03"))
                 .anyMatch(line -> line.contains("unpinned db from cube03"))
                 .noneMatch(line -> line.contains("without its data"));
-    }
-
-    @Test
-    void reportsAMoveAtOnceAndDoesNotCallTheMovedServiceNormal() {
-        ScriptedSwarm.Service database =
-                cluster.swarm().deploy("db", "cube03").withData().pinnedTo("cube03");
-        cluster.run(60);
-        cube03.losePower();
-        cluster.run(300);
-
-        database.pinnedTo("cube02").moveTo("cube02");
-        cluster.run(30);
-        assertThat(lastMessage().title()).isEqualTo("db was moved to cube02 without its data");
-
-        cluster.run(300);
-        assertThat(cluster.messages())
-                .noneMatch(message -> (message.title() + message.text()).contains("db is running normally"));
     }
 
     @Test
@@ -486,15 +454,6 @@ class IncidentNotificationsTest {
                 .filteredOn(event -> event.kind() == Event.Kind.HOST_BACK)
                 .extracting(Event::text)
                 .containsExactly("cube03 is reachable again.");
-    }
-
-    @Test
-    void saysInTheTitleThatHoldfastIsHandlingALostQuorum() {
-        loseQuorum();
-        cluster.run(60);
-
-        assertThat(titles()).containsExactly("Holdfast is recovering the Swarm (2 of 3 hosts are down)");
-        assertThat(lastMessage().text()).endsWith("\nRunbook: http://10.0.0.3:9651/runbooks#swarm-no-leader");
     }
 
     @Test

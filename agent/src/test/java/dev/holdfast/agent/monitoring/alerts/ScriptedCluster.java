@@ -38,11 +38,16 @@ import dev.holdfast.swarm.core.peer.MemberList;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
+import dev.holdfast.swarm.core.quarantine.Baseline;
+import dev.holdfast.swarm.core.quarantine.Quarantine;
+import dev.holdfast.swarm.core.quarantine.QuarantineState;
+import dev.holdfast.swarm.core.quarantine.Situation;
 import dev.holdfast.swarm.core.rules.PlanLog;
 import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.PersistentState;
+import dev.holdfast.swarm.core.world.QuarantineTracking;
 import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.core.world.actions.ActionHistory;
 import dev.holdfast.swarm.core.world.nodes.KnownPeers;
@@ -73,6 +78,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -85,6 +91,8 @@ import java.util.stream.Stream;
 public final class ScriptedCluster {
     private static final String RECEIVER = "alerts.url";
     private static final String DNS = "10.0.0.53";
+    private static final Duration FINAL_CHECK = Duration.ofSeconds(5);
+    private static final Duration HISTORY_CATCH_UP = Duration.ofSeconds(30);
     private static final Duration STEP = Duration.ofMillis(2_500);
 
     private Timestamp now = new Timestamp(0, Instant.parse("2026-03-02T09:57:00Z"));
@@ -94,6 +102,7 @@ public final class ScriptedCluster {
     private final StringBuilder log = new StringBuilder();
     private final List<String> urgentTitles = new ArrayList<>();
     private final List<AlertMessage> messages = new ArrayList<>();
+    private BiConsumer<AlertMessage, Host> listener = (_, _) -> {};
     private boolean strayAdvertisements;
 
     public ScriptedSwarm swarm() {
@@ -120,6 +129,11 @@ public final class ScriptedCluster {
 
     List<AlertMessage> messages() {
         return messages;
+    }
+
+    /** Passes each message and its sender to the listener, at the moment of the delivery. */
+    void onDelivery(BiConsumer<AlertMessage, Host> newListener) {
+        listener = newListener;
     }
 
     public List<String> urgentTitles() {
@@ -162,10 +176,11 @@ public final class ScriptedCluster {
         }
     }
 
-    private void deliver(AlertMessage message) {
+    private void deliver(AlertMessage message, Host sender) {
         boolean urgent = message.level() == Event.Level.ERROR;
         write((urgent ? "CRITICAL: " : "NOTIFICATION: ") + message.title(), message.text());
         messages.add(message);
+        listener.accept(message, sender);
         if (urgent) {
             urgentTitles.add(message.title());
         }
@@ -395,7 +410,7 @@ public final class ScriptedCluster {
             return hosts.stream().filter(host -> !openingChannel && !equals(host) && host.generation == 1);
         }
 
-        private boolean reaches(Host other) {
+        boolean reaches(Host other) {
             return equals(other) || (other.agentRuns && node.connected && other.node.connected);
         }
 
@@ -485,6 +500,11 @@ public final class ScriptedCluster {
         private void reconcile() {
             world.history()
                     .running()
+                    .filter(entry -> entry.action() == Action.FORCE && swarm.hasVotesForQuorum(node))
+                    .filter(entry -> entry.startedAt().isYoungerThan(FINAL_CHECK, now))
+                    .ifPresent(entry -> apply(new Observation.ActionRecorded(entry.end(Result.CANCELED, "", now))));
+            world.history()
+                    .running()
                     .filter(entry -> entry.startedAt().hasReachedAge(ScriptedSwarm.durationOf(entry.operation()), now))
                     .ifPresent(entry -> {
                         Optional<String> error = swarm.findError(entry.action());
@@ -516,6 +536,19 @@ public final class ScriptedCluster {
                     .running()
                     .filter(entry -> entry.action() == Action.FORCE)
                     .ifPresent(entry -> round = round.withPlan(Rules.FORCE, entry.act()));
+        }
+
+        boolean hasForced() {
+            return world.history().lastExecuted(Action.FORCE).isPresent();
+        }
+
+        /** Sets what the quarantine shows, without blocking anything. */
+        void setQuarantine(Situation.Kind kind, String... otherSide) {
+            Situation situation = new Situation(kind, List.of(otherSide), List.of(), List.of(), Optional.empty());
+            var quarantine =
+                    new QuarantineState(Quarantine.NONE, Map.of(), Optional.empty(), situation, Optional.of(now));
+            apply(new Observation.QuarantineChanged(
+                    new QuarantineTracking(quarantine, Baseline.UNKNOWN, Quarantine.NONE, Optional.empty())));
         }
 
         boolean isRestartingDocker() {
@@ -639,7 +672,11 @@ public final class ScriptedCluster {
                 tree.withArrayProperty("problems").add(JsonCodec.toTree(note));
                 report = Reports.read(tree, HostReport.class);
             }
-            history.recordRepairs(round);
+            // Like the real recorder, wait for another host's log at first.
+            if (others().anyMatch(this::reaches)
+                    || world.transientState().startedAt().hasReachedAge(HISTORY_CATCH_UP, now)) {
+                history.recordRepairs(round);
+            }
         }
 
         private ClusterReport collect(Function<Host, HostReport> reportOf) {
@@ -668,7 +705,7 @@ public final class ScriptedCluster {
         }
 
         private void checkCluster() {
-            Problems problems = tracker.update(collect(host -> host.report), now);
+            Problems problems = tracker.update(collect(host -> host.report), history.openAlerts(), now);
             problems.transitions().forEach(transition -> log(transition.logLine()));
             history.recordTransitions(problems);
             others().filter(this::reaches).forEach(other -> history.syncWith(other.history));
@@ -676,7 +713,7 @@ public final class ScriptedCluster {
             if (!swarm.reachesGateway(node) && (policy.needsProbe() || draft.isPresent())) {
                 policy.onFailure(now);
             } else if (draft.isPresent()) {
-                draft.get().message().ifPresent(ScriptedCluster.this::deliver);
+                draft.get().message().ifPresent(message -> deliver(message, this));
                 policy.onDelivered(draft.get());
                 history.recordDelivery(RECEIVER, draft.get().receipt());
             }

@@ -353,6 +353,11 @@ public final class ScriptedSwarm {
         nodes.remove(node("id-" + host));
     }
 
+    boolean hasVotesForQuorum(Node self) {
+        List<Node> voters = nodes.stream().filter(node -> node.voter).toList();
+        return !raftBlocked && 2 * voters.stream().filter(self::reaches).count() > voters.size();
+    }
+
     boolean reachesGateway(Node node) {
         return aloneWithGateway.map(node::equals).orElse(node.connected);
     }

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.agent.findings.Finding;
 import dev.holdfast.agent.monitoring.alerts.ScriptedCluster.Host;
+import dev.holdfast.agent.monitoring.status.GoldenFile;
+import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -109,44 +111,35 @@ class SilentOutagesTest {
     }
 
     @Test
-    void reportsAHostInItsOwnSwarmAsOneError() {
+    void reportsAHostInItsOwnSwarmAsOneError() throws IOException {
         cluster.swarm().createOwnSwarm("cube02");
         cluster.run(300);
 
         assertThat(cluster.urgentTitles()).containsExactly("cube02 is in a different Swarm");
         assertThat(cluster.messageCount()).as(cluster.transcript()).isOne();
         for (Host host : cluster.hosts()) {
-            String manager = host.equals(cube03) ? "cube03" : "cube01";
             List<Finding> problems = host.status().problems();
             assertThat(problems).filteredOn(Finding::isProblem).hasSize(1);
-            assertThat(problems.getFirst().remedy())
-                    .containsExactly(
-                            "sudo docker node demote id-cube02   # on " + manager,
-                            "sudo docker node rm id-cube02   # on " + manager,
-                            "To bring cube02 into the cluster's Swarm:",
-                            "sudo docker swarm leave --force   # on cube02; stops its tasks, and deletes its current"
-                                    + " Swarm with all services if it is the only manager",
-                            "sudo docker swarm join-token manager   # on " + manager + "; run what it prints on cube02",
-                            "Or, to leave cube02 where it is, uninstall Holdfast there, and run:",
-                            "sudo holdfast forget cube02   # on " + manager);
+            cluster.write(
+                    host.name() + "$ holdfast status",
+                    String.join("\n", problems.getFirst().remedy()));
         }
+        new GoldenFile("incident-own-swarm.txt")
+                .assertMatches(cluster.transcript().stripTrailing() + "\n");
     }
 
     @Test
-    void reportsAHostThatHasLeftTheSwarmAsOneError() {
+    void reportsAHostThatHasLeftTheSwarmAsOneError() throws IOException {
         cluster.swarm().leave("cube02");
         cluster.run(300);
 
         assertThat(cluster.urgentTitles()).containsExactly("cube02 has left the Swarm");
         assertThat(cluster.messageCount()).as(cluster.transcript()).isOne();
-        assertThat(cube01.status().problems().getFirst().remedy())
-                .containsExactly(
-                        "sudo docker node demote id-cube02   # on cube01",
-                        "sudo docker node rm id-cube02   # on cube01",
-                        "To bring cube02 into the cluster's Swarm:",
-                        "sudo docker swarm join-token manager   # on cube01; run what it prints on cube02",
-                        "Or, to leave cube02 where it is, uninstall Holdfast there, and run:",
-                        "sudo holdfast forget cube02   # on cube01");
+        cluster.write(
+                "cube01$ holdfast status",
+                String.join("\n", cube01.status().problems().getFirst().remedy()));
+        new GoldenFile("incident-left-swarm.txt")
+                .assertMatches(cluster.transcript().stripTrailing() + "\n");
     }
 
     @Test

@@ -156,7 +156,7 @@ final class SimulatedCluster {
             }
         }
         Problems problems = trackers.computeIfAbsent(host, _ -> new ProblemTracker())
-                .update(ClusterReport.of(agents, now.wall()), now);
+                .update(ClusterReport.of(agents, now.wall()), history(host).openAlerts(), now);
         history(host).recordTransitions(problems);
         return problems;
     }

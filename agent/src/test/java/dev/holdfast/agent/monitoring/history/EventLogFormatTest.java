@@ -123,6 +123,8 @@ class EventLogFormatTest {
         assertThat(AlertHistory.of(Timeline.of(entries), "alerts.url", TIME.toEpochMilli())
                         .open())
                 .anyMatch(alert -> alert.key().endsWith("/broken"));
+        assertThat(Receipts.findOpenAlerts(entries))
+                .anyMatch(alert -> alert.finding().subject().equals("broken"));
     }
 
     @Test

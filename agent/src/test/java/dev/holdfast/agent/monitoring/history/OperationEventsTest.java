@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.holdfast.agent.monitoring.status.WorldFixtures;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.DaemonInfo;
+import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.cluster.NodeSetup;
 import dev.holdfast.swarm.core.cluster.Placements;
 import dev.holdfast.swarm.core.cluster.StandaloneContainer;
 import dev.holdfast.swarm.core.cluster.SwarmService;
@@ -15,10 +17,16 @@ import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.RequiredPolicy;
 import dev.holdfast.swarm.core.plan.Result;
+import dev.holdfast.swarm.core.quarantine.Baseline;
+import dev.holdfast.swarm.core.quarantine.Decision;
+import dev.holdfast.swarm.core.quarantine.Fork;
+import dev.holdfast.swarm.core.quarantine.OldManager;
+import dev.holdfast.swarm.core.quarantine.Quarantine;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.PersistentState;
+import dev.holdfast.swarm.core.world.QuarantineTracking;
 import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.core.world.actions.ActionHistory;
 import dev.holdfast.swarm.core.world.queries.Query;
@@ -36,6 +44,7 @@ class OperationEventsTest {
     private World world = WorldFixtures.inState(SwarmState.HAS_LEADER);
     private final Timestamp now = world.now();
     private final EventLog log = new EventLog("a", () -> now);
+    private final OperationEvents running = new OperationEvents();
 
     @Test
     void recordsForceInterruptedByCrashOnce() {
@@ -44,6 +53,69 @@ class OperationEventsTest {
         record();
 
         assertThat(eventTextsFor(force)).containsOnlyOnce("a forced a new cluster");
+    }
+
+    @Test
+    void namesTheSideThatWasKeptOnceThisHostHasYielded() {
+        setQuarantine(List.of(fork(/* released= */ false)), Optional.of(decision(/* sequence= */ 0)));
+        assertThat(outcomes()).isEmpty();
+
+        setQuarantine(List.of(), Optional.empty());
+        Plan.Act leave = new Plan.Act(
+                new Operation.Leave(
+                        world.persistentState().nodeRoles().ownNode().orElse(null), NodeSetup.DEFAULTS, /* epoch= */ 1),
+                Reason.YIELDING,
+                RequiredPolicy.GUARDED);
+        world = world.update(new Observation.ActionRecorded(
+                ActionHistory.Entry.begin(1, leave, now).end(Result.SUCCESS, "", now)));
+        record(running);
+
+        assertThat(outcomes()).singleElement().asString().contains("a gave up", "of old");
+    }
+
+    @Test
+    void namesTheSideThatAnOperatorHasChosen() {
+        setQuarantine(List.of(fork(/* released= */ false)), Optional.of(decision(/* sequence= */ 1)));
+        setQuarantine(List.of(), Optional.empty());
+
+        assertThat(outcomes()).singleElement().asString().contains("operator", "on old");
+    }
+
+    @Test
+    void recordsThatTheRecoveredSideWasKept() {
+        setQuarantine(List.of(fork(/* released= */ false)), Optional.empty());
+        assertThat(outcomes()).isEmpty();
+
+        setQuarantine(List.of(fork(/* released= */ true)), Optional.empty());
+        assertThat(outcomes()).singleElement().asString().contains("a ended its quarantine");
+    }
+
+    private Fork fork(boolean released) {
+        var old = new OldManager("id-old", "old", new Endpoint("10.0.0.9", 2377), Set.of(), OldManager.Status.AHEAD);
+        return new Fork(
+                1, ownId(), 1, Optional.empty(), Optional.empty(), 2, List.of(old), /* contested= */ true, released);
+    }
+
+    private Decision decision(long sequence) {
+        return new Decision(
+                ownId(), sequence, Set.of("id-old"), Set.of(ownId()), Optional.empty(), Set.of(), /* forces= */ false);
+    }
+
+    private String ownId() {
+        return world.nodeId().orElseThrow();
+    }
+
+    private void setQuarantine(List<Fork> forks, Optional<Decision> decision) {
+        Quarantine quarantine = new Quarantine(Optional.of(ownId()), 2377, forks, decision, Set.of());
+        world = world.update(
+                new Observation.QuarantineChanged(QuarantineTracking.restore(quarantine, Baseline.UNKNOWN)));
+        record(running);
+    }
+
+    private List<String> outcomes() {
+        return AlertHistory.of(log.timeline(), "alerts.url", now.wall().toEpochMilli()).outcomes().stream()
+                .map(Event::text)
+                .toList();
     }
 
     @Test
@@ -205,6 +277,10 @@ class OperationEventsTest {
 
     /** Records the journal as a newly started agent does. */
     private void record() {
-        log.write("a", new OperationEvents().collectNew("a", Round.evaluate(world, Gate.ALL), log.timeline()));
+        record(new OperationEvents());
+    }
+
+    private void record(OperationEvents agent) {
+        log.write("a", agent.collectNew("a", Round.evaluate(world, Gate.ALL), log.timeline()));
     }
 }

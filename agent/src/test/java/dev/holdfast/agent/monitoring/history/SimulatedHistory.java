@@ -1,6 +1,7 @@
 package dev.holdfast.agent.monitoring.history;
 
 import dev.holdfast.agent.findings.Finding;
+import dev.holdfast.agent.monitoring.problems.OpenAlert;
 import dev.holdfast.agent.monitoring.problems.Problems;
 import dev.holdfast.swarm.core.gate.Round;
 import dev.holdfast.swarm.core.time.Timestamp;
@@ -41,6 +42,10 @@ public final class SimulatedHistory {
                 "force/1/completed",
                 Description.of(self, self + " recovered the Swarm"),
                 Duration.ZERO));
+    }
+
+    public void recordOutcome(String title) {
+        write(LocalEvent.outcome(title, Description.of(self, title), Duration.ZERO));
     }
 
     /** Records that this host has taken over the VIP after an outage of 3.6 s. */
@@ -99,6 +104,10 @@ public final class SimulatedHistory {
 
     private void write(LocalEvent event) {
         log.write(self, List.of(event));
+    }
+
+    public List<OpenAlert> openAlerts() {
+        return log.openAlerts();
     }
 
     public AlertHistory alertHistory(String receiver) {

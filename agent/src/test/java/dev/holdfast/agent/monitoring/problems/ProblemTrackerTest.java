@@ -28,6 +28,7 @@ class ProblemTrackerTest {
 
     private final ProblemTracker tracker = new ProblemTracker();
     private final List<String> log = new ArrayList<>();
+    private final List<OpenAlert> alerts = new ArrayList<>();
     private Timestamp now = new Timestamp(0, Instant.EPOCH);
 
     /** The start of an agent counts as a change in the cluster, after which errors get more time. */
@@ -47,10 +48,10 @@ class ProblemTrackerTest {
     }
 
     @Test
-    void showsAGlitchBetweenTwoPollsWithoutTrackingIt() {
+    void ignoresAGlitchBetweenTwoPolls() {
         for (int i = 0; i < 20; i++) {
-            Problems viewed = tracker.update(reportWith(CRASH), now.plus(Duration.ofSeconds(1)));
-            assertThat(viewed.report().has(CRASH.code())).isTrue();
+            Problems viewed = tracker.update(reportWith(CRASH), List.of(), now.plus(Duration.ofSeconds(1)));
+            assertThat(viewed.all()).isEmpty();
             assertThat(run(5).all()).isEmpty();
         }
     }
@@ -59,11 +60,11 @@ class ProblemTrackerTest {
     void doesNotDateALossBackToTheStartOfTheAgent() {
         ProblemTracker started = new ProblemTracker();
         Finding unheard = finding(FindingCode.HOST_UNREACHABLE, "b");
-        started.update(reportWith(unheard), now);
-        started.update(reportWith(), now.plus(Duration.ofSeconds(5)));
+        started.update(reportWith(unheard), List.of(), now);
+        started.update(reportWith(), List.of(), now.plus(Duration.ofSeconds(5)));
         Timestamp later = now.plus(Duration.ofSeconds(20));
 
-        assertThat(started.update(reportWith(unheard), later).all())
+        assertThat(started.update(reportWith(unheard), List.of(), later).all())
                 .extracting(Problem::since)
                 .containsExactly(later);
     }
@@ -88,7 +89,10 @@ class ProblemTrackerTest {
         run(60, CRASH);
         Problems problems = run(600, finding(obstacle, Finding.SWARM));
 
-        assertThat(problems.firing()).extracting(Problem::key).contains(CRASH.key());
+        assertThat(problems.all())
+                .filteredOn(Problem::isFiring)
+                .extracting(Problem::key)
+                .contains(CRASH.key());
         assertThat(problems.report().measured()).isFalse();
         assertThat(log).noneMatch(line -> line.startsWith("Resolved"));
     }
@@ -98,8 +102,8 @@ class ProblemTrackerTest {
     void endsAProblemOfTheAgentWhileServicesStart(FindingCode code) {
         run(180, finding(code, "file"));
 
-        assertThat(run(35, finding(FindingCode.CHECK_PENDING, Finding.SWARM)).firing())
-                .isEmpty();
+        assertThat(run(35, finding(FindingCode.CHECK_PENDING, Finding.SWARM)).all())
+                .noneMatch(Problem::isFiring);
     }
 
     @ParameterizedTest
@@ -111,10 +115,12 @@ class ProblemTrackerTest {
                 ClusterReport.Agent.unreachable(Optional.of("10.0.0.2"), Optional.of("b"), "no answer"));
         now = now.plus(Duration.ofSeconds(5));
 
-        assertThat(tracker.update(ClusterReport.of(agents, now.wall()), now).firing())
+        assertThat(tracker.update(ClusterReport.of(agents, now.wall()), List.of(), now)
+                        .all())
+                .filteredOn(Problem::isFiring)
                 .extracting(Problem::key)
                 .contains(Problem.key(code, "x"));
-        assertThat(run(35).firing()).isEmpty();
+        assertThat(run(35).all()).noneMatch(Problem::isFiring);
     }
 
     @Test
@@ -123,7 +129,10 @@ class ProblemTrackerTest {
         run(180, dockerDown);
         Problems problems = run(120, finding(FindingCode.RECOVERY_IN_PROGRESS, "a"));
 
-        assertThat(problems.firing()).extracting(Problem::key).contains(dockerDown.key());
+        assertThat(problems.all())
+                .filteredOn(Problem::isFiring)
+                .extracting(Problem::key)
+                .contains(dockerDown.key());
     }
 
     @Test
@@ -164,10 +173,11 @@ class ProblemTrackerTest {
         List<ClusterReport.Agent> agents = List.of(
                 ClusterReport.Agent.local(Optional.of(hostReport(self, hook))),
                 ClusterReport.Agent.responding(Optional.empty(), hostReport(other, hook), 0));
-        tracker.update(ClusterReport.of(agents, now.wall()), now.plus(Duration.ofSeconds(5)));
+        tracker.update(ClusterReport.of(agents, now.wall()), List.of(), now.plus(Duration.ofSeconds(5)));
         Timestamp later = now.plus(Duration.ofMinutes(3));
 
-        assertThat(tracker.update(ClusterReport.of(agents, later.wall()), later).forMetrics())
+        assertThat(tracker.update(ClusterReport.of(agents, later.wall()), List.of(), later)
+                        .forMetrics())
                 .extracting(Finding::key)
                 .contains("hook-failed/VI_1@" + self)
                 .doesNotContain("hook-failed/VI_1@" + other);
@@ -178,16 +188,31 @@ class ProblemTrackerTest {
     void keepsAServiceProblemOnlyWhileThatServiceStarts(FindingCode code, String subject, boolean staysOpen) {
         run(60, CRASH);
 
-        assertThat(run(600, finding(code, subject)).firing()).hasSize(staysOpen ? 1 : 0);
+        assertThat(run(600, finding(code, subject)).all())
+                .filteredOn(Problem::isFiring)
+                .hasSize(staysOpen ? 1 : 0);
     }
 
     @Test
-    void keepsARelapsedProblemForFiveMinutesAfterItEnds() {
+    void resolvesAFlappingProblemOnlyAfterFiveMinutes() {
         run(60, CRASH);
-        assertThat(run(65).all()).isEmpty();
+        assertThat(run(65).all()).extracting(Problem::stage).containsExactly(Problem.Stage.RESOLVED);
         run(60, CRASH);
-        assertThat(run(295).all()).isNotEmpty();
-        assertThat(run(10).all()).isEmpty();
+        assertThat(run(295).all()).extracting(Problem::stage).containsExactly(Problem.Stage.CLEARED);
+    }
+
+    @Test
+    void resolvesAnAlertOfAnotherHostOnlyOnEvidenceAndWithoutLoggingIt() {
+        alerts.add(new OpenAlert(CRASH.key(), CRASH, "b"));
+
+        assertThat(run(600, finding(FindingCode.SERVICE_STARTING, "web")).all())
+                .extracting(Problem::stage)
+                .containsExactly(Problem.Stage.INHERITED);
+        assertThat(run(600).all()).extracting(Problem::stage).containsExactly(Problem.Stage.RESOLVED);
+        assertThat(log).isEmpty();
+
+        alerts.clear();
+        assertThat(run(5).all()).isEmpty();
     }
 
     private static Finding finding(FindingCode code, String subject) {
@@ -211,7 +236,7 @@ class ProblemTrackerTest {
         do {
             elapsed += 5;
             now = now.plus(Duration.ofSeconds(5));
-            problems = tracker.update(reportWith(findings), now);
+            problems = tracker.update(reportWith(findings), alerts, now);
             problems.transitions().forEach(transition -> log.add(transition.logLine()));
         } while (elapsed < seconds);
         return problems;
