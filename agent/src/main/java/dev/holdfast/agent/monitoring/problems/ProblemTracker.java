@@ -123,8 +123,7 @@ public final class ProblemTracker {
 
         Problems run() {
             for (OpenAlert alert : alerts) {
-                tracked.putIfAbsent(
-                        alert.id(), new LifeCycle(alert.id(), alert.finding(), Stage.INHERITED, now));
+                tracked.putIfAbsent(alert.id(), new LifeCycle(alert.id(), alert.finding(), Stage.INHERITED, now));
             }
             for (Finding cause : report.problems()) {
                 // If several findings map to the same problem, the first one wins, so list the visible ones first.
@@ -210,7 +209,8 @@ public final class ProblemTracker {
             if (quorumOverdue && finding.code().concernsQuorum()) {
                 return Duration.ZERO;
             }
-            boolean causeFires = problem.isEffect() && firedBefore.contains(Problem.id(problem.cause(), /* outage= */ false));
+            boolean causeFires =
+                    problem.isEffect() && firedBefore.contains(Problem.id(problem.cause(), /* outage= */ false));
             Duration usual = finding.isError() && !hostChanges.mayExplain(finding, now) ? Delays.USUAL : Delays.LONG;
             return switch (finding.code().definition().delay()) {
                 case USUAL -> usual;
