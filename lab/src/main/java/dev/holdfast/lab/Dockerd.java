@@ -289,6 +289,11 @@ public final class Dockerd extends Engine implements AutoCloseable {
         return runs.getLast();
     }
 
+    /** Returns whether the daemon has logged this text, including before a restart. */
+    public boolean hasLogged(String text) {
+        return host.succeeds("sh", "-c", "grep -qF \"$0\" dockerd*.log", text);
+    }
+
     /**
      * Returns the API calls that could have changed something, as {@code METHOD /path}, in the order of Docker's log.
      * Exec calls are omitted, because agents use them for read-only name lookups in containers.

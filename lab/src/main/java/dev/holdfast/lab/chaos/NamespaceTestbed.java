@@ -112,7 +112,7 @@ final class NamespaceTestbed implements Testbed {
 
         @Override
         public boolean hasDockerLogged(String text) {
-            return engine.host().succeeds("sh", "-c", "grep -qF \"$0\" dockerd*.log", text);
+            return engine.hasLogged(text);
         }
 
         @Override

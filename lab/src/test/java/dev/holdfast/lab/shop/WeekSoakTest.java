@@ -1,5 +1,6 @@
 package dev.holdfast.lab.shop;
 
+import org.awaitility.core.ConditionTimeoutException;
 import static dev.holdfast.lab.Polling.holdsFor;
 import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -108,10 +109,7 @@ class WeekSoakTest {
         onEachHost("reboot", this::reboot);
         onEachHost("restart of Docker", this::restartDocker);
         for (String service : List.of("proxy", "dns1", "dns2", "redis", "postgres")) {
-            event(
-                    "update of " + service,
-                    () -> first.docker(
-                            "service", "update", "--quiet", "--force", "--no-resolve-image", "home_" + service));
+            event("update of " + service, () -> forceUpdate(service));
         }
         event("deploy with the printed lines", this::deployWithPins);
         Host owner = lab.ownersOf(AgentCluster.VIP).getFirst();
@@ -263,7 +261,30 @@ class WeekSoakTest {
                                         .asInt(),
                                 equalTo(2)));
         waitFor("both name servers", LIMIT).until(() -> dns.isServedBy(2));
-        orders.values().forEach(written -> written.awaitWrites(LIMIT));
+        orders.forEach(this::awaitWrites);
+    }
+
+    /**
+     * Applies the troubleshooting guide's repair if Docker 29 has lost the forwarding entry for a running store
+     * (moby/moby#53663). Any other outage fails the test.
+     */
+    private void awaitWrites(Store store, Orders written) {
+        try {
+            written.awaitWrites(LIMIT);
+        } catch (ConditionTimeoutException e) {
+            String service = "home_" + store.service();
+            boolean isRunning = !homesOf(store).getFirst().docker("ps", "--quiet", "--filter", "name=" + service).isBlank();
+            if (!isRunning || cluster.engines().stream().noneMatch(engine -> engine.hasLogged("failed to add peer entry"))) {
+                throw e;
+            }
+            System.out.printf("week: Docker lost the forwarding entry for %s, so it needed an update%n", service);
+            forceUpdate(store.service());
+            written.awaitWrites(LIMIT);
+        }
+    }
+
+    private void forceUpdate(String service) {
+        first.docker("service", "update", "--quiet", "--force", "--no-resolve-image", "home_" + service);
     }
 
     private void awaitFinding(String code, boolean present) {
