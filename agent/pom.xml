@@ -120,13 +120,13 @@
         <directory>src/main/resources</directory>
         <filtering>true</filtering>
         <includes>
-          <include>dev/holdfast/agent/monitoring/status/version</include>
+          <include>dev/holdfast/agent/runtime/version</include>
         </includes>
       </resource>
       <resource>
         <directory>src/main/resources</directory>
         <excludes>
-          <exclude>dev/holdfast/agent/monitoring/status/version</exclude>
+          <exclude>dev/holdfast/agent/runtime/version</exclude>
         </excludes>
       </resource>
       <resource>

@@ -10,7 +10,7 @@ import dev.holdfast.agent.api.http.ServerSentEvents;
 import dev.holdfast.agent.cluster.peers.PeersStatus;
 import dev.holdfast.agent.failover.notify.NotifyHooks;
 import dev.holdfast.agent.failover.vrrp.VrrpEngineApi;
-import dev.holdfast.agent.monitoring.status.HoldfastVersion;
+import dev.holdfast.agent.runtime.HoldfastVersion;
 import dev.holdfast.agent.runtime.ActiveConfig;
 import dev.holdfast.agent.runtime.ConfigSupplier;
 import dev.holdfast.agent.runtime.ReloadResult;

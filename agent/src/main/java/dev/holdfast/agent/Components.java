@@ -25,7 +25,7 @@ import dev.holdfast.agent.monitoring.alerts.ChangeNotices;
 import dev.holdfast.agent.monitoring.firewall.FirewallProbes;
 import dev.holdfast.agent.monitoring.history.HistoryRecorder;
 import dev.holdfast.agent.monitoring.metrics.AgentTimers;
-import dev.holdfast.agent.monitoring.status.HttpServerStatus;
+import dev.holdfast.agent.monitoring.status.host.HttpServerStatus;
 import dev.holdfast.agent.monitoring.views.AgentSnapshots;
 import dev.holdfast.agent.monitoring.views.ClusterMonitor;
 import dev.holdfast.agent.monitoring.views.StatusService;

@@ -4,7 +4,7 @@ import dev.holdfast.agent.api.control.ControlClient;
 import dev.holdfast.agent.findings.Finding;
 import dev.holdfast.agent.findings.FindingCode;
 import dev.holdfast.agent.monitoring.alerts.Alerts;
-import dev.holdfast.agent.monitoring.status.ClusterReport;
+import dev.holdfast.agent.monitoring.status.cluster.ClusterReport;
 import dev.holdfast.agent.runtime.ControlException;
 import dev.holdfast.config.AlertsConfig;
 import java.time.Duration;

@@ -3,7 +3,7 @@ package dev.holdfast.agent.cli;
 import dev.holdfast.agent.api.control.ControlClient;
 import dev.holdfast.agent.findings.Definition.Trait;
 import dev.holdfast.agent.findings.Finding;
-import dev.holdfast.agent.monitoring.status.ClusterReport;
+import dev.holdfast.agent.monitoring.status.cluster.ClusterReport;
 import dev.holdfast.agent.runtime.ControlException;
 import dev.holdfast.agent.runtime.DefaultPaths;
 import dev.holdfast.config.loader.LoadedConfig;

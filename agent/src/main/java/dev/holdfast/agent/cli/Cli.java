@@ -1,6 +1,6 @@
 package dev.holdfast.agent.cli;
 
-import dev.holdfast.agent.monitoring.status.HoldfastVersion;
+import dev.holdfast.agent.runtime.HoldfastVersion;
 import dev.holdfast.agent.runtime.ConfigSupplier;
 import dev.holdfast.agent.runtime.ControlException;
 import dev.holdfast.agent.runtime.DefaultPaths;

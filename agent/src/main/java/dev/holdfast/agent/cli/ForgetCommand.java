@@ -4,7 +4,7 @@ import dev.holdfast.agent.api.commands.ControlCommands;
 import dev.holdfast.agent.api.control.ControlClient;
 import dev.holdfast.agent.api.control.ControlServer;
 import dev.holdfast.agent.findings.FindingCode;
-import dev.holdfast.agent.monitoring.status.ClusterReport;
+import dev.holdfast.agent.monitoring.status.cluster.ClusterReport;
 import dev.holdfast.agent.runtime.ControlException;
 import java.time.Duration;
 import java.util.List;

@@ -3,7 +3,7 @@ package dev.holdfast.agent.cli;
 import dev.holdfast.agent.api.control.ControlClient;
 import dev.holdfast.agent.cluster.Maintenance;
 import dev.holdfast.agent.findings.FindingCode;
-import dev.holdfast.agent.monitoring.status.ClusterReport;
+import dev.holdfast.agent.monitoring.status.cluster.ClusterReport;
 import dev.holdfast.agent.runtime.ControlException;
 import dev.holdfast.agent.runtime.text.TextFormat;
 import picocli.CommandLine.Model.CommandSpec;

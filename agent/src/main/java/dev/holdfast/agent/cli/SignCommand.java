@@ -2,7 +2,7 @@ package dev.holdfast.agent.cli;
 
 import dev.holdfast.agent.api.control.ControlClient;
 import dev.holdfast.agent.api.control.ControlServer;
-import dev.holdfast.agent.monitoring.status.HostReport;
+import dev.holdfast.agent.monitoring.status.host.HostReport;
 import dev.holdfast.agent.runtime.ControlException;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;

@@ -2,7 +2,8 @@
  * Reports on the cluster without changing it. Start at {@code views.ClusterMonitor}, which drives this pipeline:
  *
  * <ol>
- *   <li>{@code status} turns the state of each agent into reports and findings.
+ *   <li>{@code status.host} turns the state of each agent into a report with findings, and {@code status.cluster}
+ *       combines those reports. Both leave out what {@code status.triage} finds to be expected.
  *   <li>{@code problems} follows the findings over time.
  *   <li>{@code history}, {@code alerts} and {@code metrics} record and publish the result.
  * </ol>

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.holdfast.agent.cli.init.PolicyChoice;
 import dev.holdfast.agent.findings.FindingCode;
-import dev.holdfast.agent.monitoring.status.HostFindings;
+import dev.holdfast.agent.monitoring.status.host.HostFindings;
 import dev.holdfast.agent.runtime.DefaultPaths;
 import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.keepalived.ConfigLoader;

@@ -14,7 +14,7 @@ import dev.holdfast.agent.monitoring.alerts.Alerts;
 import dev.holdfast.agent.monitoring.firewall.FirewallProbes;
 import dev.holdfast.agent.monitoring.history.Event;
 import dev.holdfast.agent.monitoring.history.HistoryRecorder;
-import dev.holdfast.agent.monitoring.status.ClusterReport;
+import dev.holdfast.agent.monitoring.status.cluster.ClusterReport;
 import dev.holdfast.agent.monitoring.views.ClusterMonitor;
 import dev.holdfast.agent.monitoring.views.StatusService;
 import dev.holdfast.agent.monitoring.whatif.WhatIf;

@@ -1,8 +1,8 @@
 package dev.holdfast.agent.api.commands;
 
 import dev.holdfast.agent.findings.Finding;
-import dev.holdfast.agent.monitoring.status.ClusterReport;
-import dev.holdfast.agent.monitoring.status.ClusterStatusText;
+import dev.holdfast.agent.monitoring.status.cluster.ClusterReport;
+import dev.holdfast.agent.monitoring.status.format.ClusterStatusText;
 import java.time.Clock;
 import java.time.ZoneId;
 import java.util.List;

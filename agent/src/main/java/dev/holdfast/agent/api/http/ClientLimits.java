@@ -1,6 +1,6 @@
 package dev.holdfast.agent.api.http;
 
-import dev.holdfast.agent.monitoring.status.HttpRefusal;
+import dev.holdfast.agent.monitoring.status.host.HttpRefusal;
 import dev.holdfast.peer.net.NetworkLoop;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;

@@ -1,7 +1,7 @@
 package dev.holdfast.agent.api.http;
 
-import dev.holdfast.agent.monitoring.status.HttpRefusal;
-import dev.holdfast.agent.monitoring.status.HttpServerStatus;
+import dev.holdfast.agent.monitoring.status.host.HttpRefusal;
+import dev.holdfast.agent.monitoring.status.host.HttpServerStatus;
 import dev.holdfast.agent.runtime.text.HostCommands;
 import dev.holdfast.agent.runtime.text.Runbooks;
 import dev.holdfast.config.HoldfastConfig.HttpConfig;

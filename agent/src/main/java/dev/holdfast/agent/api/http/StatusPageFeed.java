@@ -2,9 +2,9 @@ package dev.holdfast.agent.api.http;
 
 import dev.holdfast.agent.api.http.ServerSentEvents.Feed;
 import dev.holdfast.agent.monitoring.history.Event;
-import dev.holdfast.agent.monitoring.status.ClusterReport;
-import dev.holdfast.agent.monitoring.status.ClusterReport.Agent;
-import dev.holdfast.agent.monitoring.status.ReportCodec;
+import dev.holdfast.agent.monitoring.status.cluster.ClusterReport;
+import dev.holdfast.agent.monitoring.status.cluster.ClusterReport.Agent;
+import dev.holdfast.agent.monitoring.status.format.ReportCodec;
 import dev.holdfast.agent.runtime.schedule.Scheduler;
 import java.time.Duration;
 import java.time.Instant;

@@ -1,6 +1,6 @@
 package dev.holdfast.agent.monitoring.alerts;
 
-import dev.holdfast.agent.monitoring.status.AlertStatus;
+import dev.holdfast.agent.monitoring.status.host.AlertStatus;
 import dev.holdfast.config.AlertsConfig.Receiver;
 import dev.holdfast.swarm.core.time.Timestamp;
 import java.time.Duration;

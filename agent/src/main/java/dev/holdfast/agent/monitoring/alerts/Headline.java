@@ -4,7 +4,7 @@ import dev.holdfast.agent.findings.Definition.Trait;
 import dev.holdfast.agent.findings.Finding;
 import dev.holdfast.agent.findings.FindingCode;
 import dev.holdfast.agent.monitoring.problems.Problem;
-import dev.holdfast.agent.monitoring.status.ClusterReport;
+import dev.holdfast.agent.monitoring.status.cluster.ClusterReport;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;

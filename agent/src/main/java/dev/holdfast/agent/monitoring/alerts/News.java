@@ -13,7 +13,7 @@ import dev.holdfast.agent.monitoring.problems.Problem.Sighting;
 import dev.holdfast.agent.monitoring.problems.Problem.Stage;
 import dev.holdfast.agent.monitoring.problems.Problems;
 import dev.holdfast.agent.monitoring.problems.Transition;
-import dev.holdfast.agent.monitoring.status.Presence;
+import dev.holdfast.agent.monitoring.status.cluster.Presence;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;

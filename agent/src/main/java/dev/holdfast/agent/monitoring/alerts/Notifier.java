@@ -3,7 +3,7 @@ package dev.holdfast.agent.monitoring.alerts;
 import dev.holdfast.agent.monitoring.history.AlertHistory;
 import dev.holdfast.agent.monitoring.history.HistoryRecorder;
 import dev.holdfast.agent.monitoring.problems.Problems;
-import dev.holdfast.agent.monitoring.status.AlertStatus;
+import dev.holdfast.agent.monitoring.status.host.AlertStatus;
 import dev.holdfast.agent.runtime.schedule.Scheduler;
 import dev.holdfast.config.AlertsConfig.Receiver;
 import dev.holdfast.swarm.core.time.Timestamp;

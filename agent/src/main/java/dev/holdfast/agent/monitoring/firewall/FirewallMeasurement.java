@@ -4,7 +4,7 @@ import static dev.holdfast.agent.monitoring.firewall.FirewallProbePlan.toIpAddre
 
 import dev.holdfast.agent.monitoring.firewall.FirewallProbes.LostPacket;
 import dev.holdfast.agent.monitoring.firewall.FirewallProbes.Report;
-import dev.holdfast.agent.monitoring.status.ClusterReport;
+import dev.holdfast.agent.monitoring.status.cluster.ClusterReport;
 import dev.holdfast.swarm.api.Peers;
 import dev.holdfast.swarm.core.cluster.AdvertiseAddress;
 import dev.holdfast.swarm.core.cluster.OverlayOutcome;

@@ -1,6 +1,6 @@
 package dev.holdfast.agent.monitoring.firewall;
 
-import dev.holdfast.agent.monitoring.status.ClusterReport;
+import dev.holdfast.agent.monitoring.status.cluster.ClusterReport;
 import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.swarm.api.Peers;
 import dev.holdfast.swarm.core.cluster.AdvertiseAddress;

@@ -5,7 +5,7 @@ import dev.holdfast.agent.findings.Finding;
 import dev.holdfast.agent.monitoring.problems.Problem;
 import dev.holdfast.agent.monitoring.problems.Problems;
 import dev.holdfast.agent.monitoring.problems.Transition;
-import dev.holdfast.agent.monitoring.status.Presence;
+import dev.holdfast.agent.monitoring.status.cluster.Presence;
 import dev.holdfast.agent.runtime.text.TextFormat;
 import java.time.Duration;
 import java.time.Instant;

@@ -1,6 +1,6 @@
 package dev.holdfast.agent.monitoring.metrics;
 
-import dev.holdfast.agent.monitoring.status.AgentSnapshot;
+import dev.holdfast.agent.monitoring.status.host.AgentSnapshot;
 import dev.holdfast.swarm.core.address.ServiceAddress;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;

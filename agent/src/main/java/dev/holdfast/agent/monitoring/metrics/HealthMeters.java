@@ -2,8 +2,8 @@ package dev.holdfast.agent.monitoring.metrics;
 
 import dev.holdfast.agent.findings.Finding;
 import dev.holdfast.agent.findings.FindingCode;
-import dev.holdfast.agent.monitoring.status.AgentSnapshot;
-import dev.holdfast.agent.monitoring.status.HostFindings;
+import dev.holdfast.agent.monitoring.status.host.AgentSnapshot;
+import dev.holdfast.agent.monitoring.status.host.HostFindings;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;

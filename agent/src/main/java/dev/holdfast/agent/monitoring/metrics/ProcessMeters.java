@@ -1,7 +1,7 @@
 package dev.holdfast.agent.monitoring.metrics;
 
-import dev.holdfast.agent.monitoring.status.AgentSnapshot;
-import dev.holdfast.agent.monitoring.status.HttpRefusal;
+import dev.holdfast.agent.monitoring.status.host.AgentSnapshot;
+import dev.holdfast.agent.monitoring.status.host.HttpRefusal;
 import java.util.stream.Stream;
 
 /**

@@ -1,7 +1,7 @@
 package dev.holdfast.agent.monitoring.metrics;
 
 import dev.holdfast.agent.findings.Finding;
-import dev.holdfast.agent.monitoring.status.AgentSnapshot;
+import dev.holdfast.agent.monitoring.status.host.AgentSnapshot;
 import java.util.List;
 import java.util.Optional;
 

@@ -1,7 +1,7 @@
 package dev.holdfast.agent.monitoring.metrics;
 
 import dev.holdfast.agent.failover.notify.NotifyEvent;
-import dev.holdfast.agent.monitoring.status.AgentSnapshot;
+import dev.holdfast.agent.monitoring.status.host.AgentSnapshot;
 import dev.holdfast.vrrp.policy.RiseFall;
 import io.micrometer.core.instrument.Tags;
 import java.util.function.BiFunction;

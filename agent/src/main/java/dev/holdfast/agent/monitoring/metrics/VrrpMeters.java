@@ -1,6 +1,6 @@
 package dev.holdfast.agent.monitoring.metrics;
 
-import dev.holdfast.agent.monitoring.status.AgentSnapshot;
+import dev.holdfast.agent.monitoring.status.host.AgentSnapshot;
 import dev.holdfast.vrrp.election.VrrpState;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.status.InstanceStatus;

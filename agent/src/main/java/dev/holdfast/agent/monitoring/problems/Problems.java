@@ -4,7 +4,7 @@ import dev.holdfast.agent.findings.Finding;
 import dev.holdfast.agent.findings.FindingCode;
 import dev.holdfast.agent.monitoring.problems.Problem.Sighting;
 import dev.holdfast.agent.monitoring.problems.Problem.Stage;
-import dev.holdfast.agent.monitoring.status.ClusterReport;
+import dev.holdfast.agent.monitoring.status.cluster.ClusterReport;
 import dev.holdfast.swarm.core.time.Timestamp;
 import java.util.List;
 import java.util.Map;

@@ -1,13 +1,13 @@
 package dev.holdfast.agent.monitoring.views;
 
 import dev.holdfast.agent.cluster.peers.PeersStatus;
-import dev.holdfast.agent.monitoring.status.ClusterReport.Agent;
-import dev.holdfast.agent.monitoring.status.ClusterReport.UnreachableReason;
-import dev.holdfast.agent.monitoring.status.HostReport;
-import dev.holdfast.agent.monitoring.status.PlannedWork;
-import dev.holdfast.agent.monitoring.status.Presence;
-import dev.holdfast.agent.monitoring.status.ReportCodec;
-import dev.holdfast.agent.monitoring.status.ServiceList;
+import dev.holdfast.agent.monitoring.status.cluster.ClusterReport.Agent;
+import dev.holdfast.agent.monitoring.status.cluster.ClusterReport.UnreachableReason;
+import dev.holdfast.agent.monitoring.status.host.HostReport;
+import dev.holdfast.agent.monitoring.status.triage.PlannedWork;
+import dev.holdfast.agent.monitoring.status.cluster.Presence;
+import dev.holdfast.agent.monitoring.status.format.ReportCodec;
+import dev.holdfast.agent.monitoring.status.host.ServiceList;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;

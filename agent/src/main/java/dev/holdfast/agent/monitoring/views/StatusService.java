@@ -1,11 +1,11 @@
 package dev.holdfast.agent.monitoring.views;
 
 import dev.holdfast.agent.cluster.peers.PeersStatus;
-import dev.holdfast.agent.monitoring.status.AgentSnapshot;
-import dev.holdfast.agent.monitoring.status.ClusterReport;
-import dev.holdfast.agent.monitoring.status.HostReport;
-import dev.holdfast.agent.monitoring.status.ReportCodec;
-import dev.holdfast.agent.monitoring.status.StaleNodes;
+import dev.holdfast.agent.monitoring.status.host.AgentSnapshot;
+import dev.holdfast.agent.monitoring.status.cluster.ClusterReport;
+import dev.holdfast.agent.monitoring.status.host.HostReport;
+import dev.holdfast.agent.monitoring.status.format.ReportCodec;
+import dev.holdfast.agent.monitoring.status.triage.StaleNodes;
 import dev.holdfast.agent.runtime.text.JsonCodec;
 import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.config.InstanceConfig;

@@ -1,8 +1,8 @@
 package dev.holdfast.agent.monitoring.whatif;
 
 import dev.holdfast.agent.failover.track.TrackerEffect;
-import dev.holdfast.agent.monitoring.status.AddressGroup;
-import dev.holdfast.agent.monitoring.status.AddressGroup.Member;
+import dev.holdfast.agent.monitoring.status.cluster.AddressGroup;
+import dev.holdfast.agent.monitoring.status.cluster.AddressGroup.Member;
 import dev.holdfast.config.TrackerKind;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.vrrp.election.RouterSettings;

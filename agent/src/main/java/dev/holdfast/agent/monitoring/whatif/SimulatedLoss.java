@@ -1,10 +1,10 @@
 package dev.holdfast.agent.monitoring.whatif;
 
-import dev.holdfast.agent.monitoring.status.ClusterReport;
-import dev.holdfast.agent.monitoring.status.Host;
-import dev.holdfast.agent.monitoring.status.Presence;
-import dev.holdfast.agent.monitoring.status.SwarmMembership;
-import dev.holdfast.agent.monitoring.status.SwarmReport;
+import dev.holdfast.agent.monitoring.status.cluster.ClusterReport;
+import dev.holdfast.agent.monitoring.status.cluster.Host;
+import dev.holdfast.agent.monitoring.status.cluster.Presence;
+import dev.holdfast.agent.monitoring.status.host.SwarmMembership;
+import dev.holdfast.agent.monitoring.status.host.SwarmReport;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.Placements;
 import dev.holdfast.swarm.core.peer.HypotheticalLoss;

@@ -1,6 +1,6 @@
 package dev.holdfast.agent.monitoring.whatif;
 
-import dev.holdfast.agent.monitoring.status.ClusterReport;
+import dev.holdfast.agent.monitoring.status.cluster.ClusterReport;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.Quorum;

@@ -1,8 +1,8 @@
 package dev.holdfast.agent.monitoring.whatif;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import dev.holdfast.agent.monitoring.status.AddressGroup;
-import dev.holdfast.agent.monitoring.status.ClusterReport;
+import dev.holdfast.agent.monitoring.status.cluster.AddressGroup;
+import dev.holdfast.agent.monitoring.status.cluster.ClusterReport;
 import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.config.TrackerKind;
 import dev.holdfast.swarm.core.cluster.Manager;

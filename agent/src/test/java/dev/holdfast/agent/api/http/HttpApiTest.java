@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.holdfast.agent.api.http.HttpApi.Pages;
-import dev.holdfast.agent.monitoring.status.HttpRefusal;
-import dev.holdfast.agent.monitoring.status.HttpServerStatus;
+import dev.holdfast.agent.monitoring.status.host.HttpRefusal;
+import dev.holdfast.agent.monitoring.status.host.HttpServerStatus;
 import dev.holdfast.config.HoldfastConfig.HttpConfig;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -5,8 +5,8 @@ import static org.awaitility.Awaitility.await;
 
 import dev.holdfast.agent.api.http.HttpApi.Pages;
 import dev.holdfast.agent.api.http.ServerSentEvents.Feed;
-import dev.holdfast.agent.monitoring.status.HttpRefusal;
-import dev.holdfast.agent.monitoring.status.HttpServerStatus;
+import dev.holdfast.agent.monitoring.status.host.HttpRefusal;
+import dev.holdfast.agent.monitoring.status.host.HttpServerStatus;
 import dev.holdfast.config.HoldfastConfig.HttpConfig;
 import java.io.BufferedReader;
 import java.io.IOException;

@@ -7,7 +7,7 @@ import dev.holdfast.agent.monitoring.history.Event;
 import dev.holdfast.agent.monitoring.history.SimulatedHistory;
 import dev.holdfast.agent.monitoring.problems.ProblemTracker;
 import dev.holdfast.agent.monitoring.problems.Problems;
-import dev.holdfast.agent.monitoring.status.ClusterReport;
+import dev.holdfast.agent.monitoring.status.cluster.ClusterReport;
 import dev.holdfast.agent.monitoring.status.GoldenFile;
 import dev.holdfast.agent.monitoring.status.Reports;
 import dev.holdfast.swarm.core.time.Timestamp;

@@ -3,8 +3,8 @@ package dev.holdfast.agent.monitoring.alerts;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.agent.monitoring.alerts.ScriptedCluster.Host;
-import dev.holdfast.agent.monitoring.status.ClusterReport;
-import dev.holdfast.agent.monitoring.status.ServiceList;
+import dev.holdfast.agent.monitoring.status.cluster.ClusterReport;
+import dev.holdfast.agent.monitoring.status.host.ServiceList;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

@@ -1,5 +1,8 @@
 package dev.holdfast.agent.monitoring.status;
 
+import dev.holdfast.agent.monitoring.status.format.ReportCodec;
+import dev.holdfast.agent.monitoring.status.cluster.ClusterReport;
+import dev.holdfast.agent.monitoring.status.host.HostReport;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.contentOf;
 

@@ -1,5 +1,8 @@
 package dev.holdfast.agent.monitoring.status;
 
+import dev.holdfast.agent.monitoring.status.host.SwarmReport;
+import dev.holdfast.agent.monitoring.status.cluster.ClusterReport;
+import dev.holdfast.agent.monitoring.status.host.HostReport;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;

@@ -1,5 +1,18 @@
 package dev.holdfast.agent.monitoring.status;
 
+import dev.holdfast.agent.monitoring.status.host.SwarmReport;
+import dev.holdfast.agent.monitoring.status.host.SwarmMembership;
+import dev.holdfast.agent.monitoring.status.host.PlanReport;
+import dev.holdfast.agent.monitoring.status.host.QuarantineReport;
+import dev.holdfast.agent.monitoring.status.host.ServiceList;
+import dev.holdfast.agent.monitoring.status.host.AlertStatus;
+import dev.holdfast.agent.monitoring.status.host.HttpRefusal;
+import dev.holdfast.agent.monitoring.status.cluster.ClusterReport;
+import dev.holdfast.agent.monitoring.status.host.InstanceReport;
+import dev.holdfast.agent.monitoring.status.host.ServicesReport;
+import dev.holdfast.agent.monitoring.status.host.VrrpReport;
+import dev.holdfast.agent.monitoring.status.host.AgentSnapshot;
+import dev.holdfast.agent.monitoring.status.host.HostReport;
 import dev.holdfast.agent.cluster.SettingStatus;
 import dev.holdfast.agent.cluster.peers.PeersStatus;
 import dev.holdfast.agent.failover.track.TrackerEffect;
@@ -36,15 +49,15 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Status reports for {@link StatusFormatTest}. The full samples give every component a value, so that every JSON key
+ * Status reports for {@code StatusFormatTest}. The full samples give every component a value, so that every JSON key
  * appears. They do not describe a consistent cluster.
  */
-final class SampleReports {
-    static final Instant TIME = Instant.parse("2026-03-01T12:00:00Z");
+public final class SampleReports {
+    public static final Instant TIME = Instant.parse("2026-03-01T12:00:00Z");
 
     private SampleReports() {}
 
-    static HostReport fullHost() {
+    public static HostReport fullHost() {
         return new HostReport(
                 "cube01",
                 "1.2.3",
@@ -83,7 +96,7 @@ final class SampleReports {
     }
 
     /** Returns a cluster of one host without a status, one with a sparse report, and one that is unreachable. */
-    static ClusterReport cluster() {
+    public static ClusterReport cluster() {
         var responding =
                 ClusterReport.Agent.responding(Optional.of("10.0.0.2"), sparseHost(), /* clockSkewSeconds= */ 2);
         var unreachable = ClusterReport.Agent.unreachable(Optional.of("10.0.0.3"), Optional.of("cube03"), "no answer")
@@ -100,7 +113,7 @@ final class SampleReports {
     }
 
     /** Returns a problem with one effect. */
-    static Finding problem() {
+    public static Finding problem() {
         return Finding.of(FindingCode.SWARM_NO_LEADER, Finding.SWARM)
                 .with("hostsLost", true)
                 .with("waitForManagers", "2 min")

@@ -73,7 +73,7 @@ public final class WorldFixtures {
     }
 
     /** Returns the world after a poll in which the leader lists the given nodes. This host is the node n1. */
-    static World withNodes(World world, List<SwarmNode> nodes) {
+    public static World withNodes(World world, List<SwarmNode> nodes) {
         return pollOnce(world, snapshot(SwarmState.HAS_LEADER, Optional.empty(), nodes));
     }
 
