@@ -16,7 +16,7 @@ public record Definition(
         Severity severity, Scope scope, Delay delay, Evidence evidence, Set<Trait> traits, List<Cause> causes) {
     /**
      * How long a finding must last before it fires, like {@code for} in a Prometheus alerting rule. The exact times are
-     * in {@code ProblemTracker}.
+     * in {@code Delays}.
      */
     public enum Delay {
         /** About 40 s for an error. Two minutes for a warning, or if a recent change on a host may explain the error. */
@@ -67,12 +67,8 @@ public record Definition(
         SERVICE_FAULT,
         /** The subject is the host name of a Swarm node. */
         ABOUT_NODE,
-        /** Of several nodes with that name, the finding only concerns those that are down. */
-        ABOUT_DOWN_NODE,
         /** The finding describes one host's connection to the others, so a change on any host can cause it. */
         BETWEEN_HOSTS,
-        /** Two hosts claim the same role. The finding disappears if one of them merely stops responding. */
-        CONFLICT,
         /** The finding warns that a failover or a recovery may not work. {@code holdfast check} lists it. */
         THREATENS_REDUNDANCY,
 
@@ -84,8 +80,6 @@ public record Definition(
         EXPECTED_IN_ABSENCE,
         /** The finding is about the reporting host, so it is expected in maintenance mode, whatever its scope. */
         EXPECTED_IN_MAINTENANCE,
-        /** The finding is reported in maintenance mode, although its scope is the host. */
-        REPORTED_IN_MAINTENANCE,
         /** An isolated host has this finding about hosts and services that may well be healthy. */
         EXPECTED_IN_ISOLATION,
 

@@ -6,10 +6,8 @@ import static dev.holdfast.agent.findings.Definition.Match.SAME_HOST;
 import static dev.holdfast.agent.findings.Definition.Match.SAME_SUBJECT;
 import static dev.holdfast.agent.findings.Definition.Match.WHOLE_SWARM;
 import static dev.holdfast.agent.findings.Definition.Match.WHOLE_SWARM_OR_HOST;
-import static dev.holdfast.agent.findings.Definition.Trait.ABOUT_DOWN_NODE;
 import static dev.holdfast.agent.findings.Definition.Trait.ABOUT_NODE;
 import static dev.holdfast.agent.findings.Definition.Trait.BETWEEN_HOSTS;
-import static dev.holdfast.agent.findings.Definition.Trait.CONFLICT;
 import static dev.holdfast.agent.findings.Definition.Trait.DISTORTS_EFFECTS;
 import static dev.holdfast.agent.findings.Definition.Trait.ENDANGERS_DATA;
 import static dev.holdfast.agent.findings.Definition.Trait.ENDS_RECOVERY;
@@ -19,7 +17,6 @@ import static dev.holdfast.agent.findings.Definition.Trait.EXPECTED_IN_MAINTENAN
 import static dev.holdfast.agent.findings.Definition.Trait.EXPECTED_IN_RECOVERY;
 import static dev.holdfast.agent.findings.Definition.Trait.HOST_INCIDENT;
 import static dev.holdfast.agent.findings.Definition.Trait.NEEDS_PERSON;
-import static dev.holdfast.agent.findings.Definition.Trait.REPORTED_IN_MAINTENANCE;
 import static dev.holdfast.agent.findings.Definition.Trait.SERVICE_FAULT;
 import static dev.holdfast.agent.findings.Definition.Trait.SHOWN_UNDER_CAUSE;
 import static dev.holdfast.agent.findings.Definition.Trait.THREATENS_REDUNDANCY;
@@ -49,7 +46,7 @@ public enum FindingCode implements LabeledEnum {
             .delay(Delay.SHORT)
             .evidence(Evidence.REPORTER)),
     TWO_LEADERS(
-            error().is(CONFLICT, DISTORTS_EFFECTS, NEEDS_PERSON, ENDANGERS_DATA).evidence(Evidence.LEADER)),
+            error().is(DISTORTS_EFFECTS, NEEDS_PERSON, ENDANGERS_DATA).evidence(Evidence.LEADER)),
     HOST_UNREACHABLE(error().is(HOST_INCIDENT, SHOWN_UNDER_CAUSE)
             .delay(Delay.LONG)
             .evidence(Evidence.HOST_RETURN)
@@ -76,7 +73,7 @@ public enum FindingCode implements LabeledEnum {
             .causedBy(SAME_SUBJECT, SWARM_NODE_UNHEALTHY)
             .causedBy(ALWAYS, SWARM_DIVERGED, TWO_LEADERS)
             .causedBy(SAME_SUBJECT, HOST_UNREACHABLE, DOCKER_DOWN, DIFFERENT_SWARM)),
-    NODE_DOWN(error().is(ABOUT_NODE, ABOUT_DOWN_NODE, BETWEEN_HOSTS, EXPECTED_IN_ABSENCE, EXPECTED_IN_ISOLATION)
+    NODE_DOWN(error().is(ABOUT_NODE, BETWEEN_HOSTS, EXPECTED_IN_ABSENCE, EXPECTED_IN_ISOLATION)
             .evidence(Evidence.ANY_MANAGER)
             .causedBy(WHOLE_SWARM, SWARM_NODE_UNHEALTHY)
             .causedBy(SAME_SUBJECT, hostFailures())
@@ -167,7 +164,7 @@ public enum FindingCode implements LabeledEnum {
 
     // The warning is only useful before the node returns.
     NODE_RETURN_UNPROTECTED(
-            warning().is(ABOUT_NODE, ABOUT_DOWN_NODE, EXPECTED_IN_ABSENCE).delay(Delay.NONE)),
+            warning().is(ABOUT_NODE, EXPECTED_IN_ABSENCE).delay(Delay.NONE)),
     NODE_ON_HOLD(note().is(ABOUT_NODE).causedBy(WHOLE_SWARM, leaderFailures()).causedBy(SAME_SUBJECT, lostNode())),
     TEMPORARY_PIN(note().causedBy(WHOLE_SWARM, leaderFailures()).causedBy(SAME_SUBJECT, lostNode())),
     SERVICE_NOT_PINNED(warning().causedBy(LISTED_BY_CAUSE, oldContainers()).causedBy(SAME_SUBJECT, DATA_LEFT_BEHIND)),
@@ -205,7 +202,7 @@ public enum FindingCode implements LabeledEnum {
 
     // VIPs
 
-    TWO_MASTERS(error().is(CONFLICT, NEEDS_PERSON).evidence(Evidence.ANY_REPORT)),
+    TWO_MASTERS(error().is(NEEDS_PERSON).evidence(Evidence.ANY_REPORT)),
     VIP_CONFLICT(error().scope(Scope.HOST).causedBy(LISTED_BY_CAUSE, TWO_MASTERS)),
     ADVERTISEMENTS_REJECTED(error().scope(Scope.HOST).is(NEEDS_PERSON).causedBy(LISTED_BY_CAUSE, TWO_MASTERS)),
     ADVERTISEMENTS_REWRITTEN(error().scope(Scope.HOST).is(NEEDS_PERSON).causedBy(LISTED_BY_CAUSE, TWO_MASTERS)),
@@ -239,8 +236,7 @@ public enum FindingCode implements LabeledEnum {
 
     // The agent's configuration and surroundings
 
-    // Maintenance often ends with a restart, and the agent would not start with an invalid configuration.
-    CONFIGURATION_REJECTED(error().scope(Scope.HOST).is(REPORTED_IN_MAINTENANCE)),
+    CONFIGURATION_REJECTED(error().scope(Scope.HOST)),
     CONFIGURATION(warning().scope(Scope.HOST)),
     SCRIPT_INCOMPATIBLE(error().scope(Scope.HOST)),
     SETTING_DIFFERS(warning()),

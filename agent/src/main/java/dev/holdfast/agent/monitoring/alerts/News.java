@@ -45,7 +45,7 @@ record News(Problems problems, AlertHistory history) {
 
     /** Returns the problems that need an alert, and have none. */
     List<Problem> unsent() {
-        return problems.unexpected().stream()
+        return problems.uninhibited().stream()
                 .filter(problem -> !isAnnounced(problem))
                 .toList();
     }

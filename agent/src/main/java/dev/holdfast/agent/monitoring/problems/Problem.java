@@ -33,7 +33,7 @@ public record Problem(
 
     /** The stages of a problem, modeled on those of a Prometheus alert. */
     public enum Stage {
-        /** The problem is expected, or adds nothing to its root cause. The delay before it fires has not started. */
+        /** Another alert covers the problem (see {@link Inhibition}). The delay before it fires has not started. */
         MUTED,
         /** The problem has not yet lasted long enough to be reported. */
         PENDING,

@@ -95,7 +95,7 @@ public final class ProblemTracker {
         private final ClusterReport report;
         private final Presence presence;
         private final Measurability measurability;
-        private final Expectations expectations;
+        private final Inhibition inhibition;
         private final List<OpenAlert> alerts;
         private final Timestamp now;
         private final Set<String> responding;
@@ -112,7 +112,7 @@ public final class ProblemTracker {
             this.report = report;
             this.presence = report.presence();
             this.measurability = new Measurability(report);
-            this.expectations = new Expectations(presence.isIsolated(), reconnectedAt, now);
+            this.inhibition = new Inhibition(presence.isIsolated(), reconnectedAt, now);
             this.alerts = alerts;
             this.now = now;
             this.responding = presence.reports().map(HostReport::node).collect(Collectors.toSet());
@@ -143,7 +143,7 @@ public final class ProblemTracker {
             List<Problem> all = snapshots()
                     .sorted(Comparator.comparing(problem -> problem.finding().severity()))
                     .toList();
-            return new Problems(report, all, findTransitions(), expectations);
+            return new Problems(report, all, findTransitions(), inhibition);
         }
 
         private Stream<Problem> snapshots() {
@@ -182,7 +182,7 @@ public final class ProblemTracker {
             if (outage && hasJustFired(problem.key())) {
                 // One notification covers both the outage and the service's general problem.
                 lifeCycle.fire();
-            } else if (expectations.mutes(problem)) {
+            } else if (inhibition.mutes(problem)) {
                 lifeCycle.mute();
             } else if (problem.since().hasReachedAge(lostAt.isPresent() ? Delays.SHORT : delayOf(problem), now)) {
                 lifeCycle.fire();

@@ -19,14 +19,14 @@ public final class Problems {
     private final List<Problem> all;
     private final Map<String, Problem> byId;
     private final List<Transition> transitions;
-    private final Expectations expectations;
+    private final Inhibition inhibition;
 
-    Problems(ClusterReport report, List<Problem> all, List<Transition> transitions, Expectations expectations) {
+    Problems(ClusterReport report, List<Problem> all, List<Transition> transitions, Inhibition inhibition) {
         this.report = report;
         this.all = all;
         this.byId = all.stream().collect(Collectors.toMap(Problem::id, problem -> problem));
         this.transitions = transitions;
-        this.expectations = expectations;
+        this.inhibition = inhibition;
     }
 
     public ClusterReport report() {
@@ -54,10 +54,10 @@ public final class Problems {
                 .toList();
     }
 
-    /** Returns the {@link #firing} problems that deserve an alert, because they are not expected. */
-    public List<Problem> unexpected() {
+    /** Returns the {@link #firing} problems that need an alert of their own. */
+    public List<Problem> uninhibited() {
         return firing().stream()
-                .filter(problem -> !expectations.mutes(problem) && !expectations.mayStemFromIsolation(problem))
+                .filter(problem -> !inhibition.mutes(problem) && !inhibition.mayStemFromIsolation(problem))
                 .toList();
     }
 
@@ -99,21 +99,21 @@ public final class Problems {
 
     /** Returns whether this host has only just reconnected, so that it may not know what the others have sent. */
     public boolean isReconnecting() {
-        return expectations.isReconnecting();
+        return inhibition.isReconnecting();
     }
 
     /** Returns the state as if there were no problem with that code. */
     public Problems without(FindingCode code) {
         List<Problem> others =
                 all.stream().filter(problem -> problem.finding().code() != code).toList();
-        return new Problems(report, others, transitions, expectations);
+        return new Problems(report, others, transitions, inhibition);
     }
 
     Timestamp at() {
-        return expectations.now();
+        return inhibition.now();
     }
 
     Problems withoutTransitions() {
-        return new Problems(report, all, List.of(), expectations);
+        return new Problems(report, all, List.of(), inhibition);
     }
 }

@@ -115,9 +115,13 @@ public final class Triage {
      * only this host. Cluster-wide problems are still reported, because this host may be the only one left.
      */
     private static boolean isExpectedInMaintenance(FindingCode code) {
+        if (code == FindingCode.CONFIGURATION_REJECTED) {
+            // Maintenance often ends with a restart, and the agent would not start with an invalid configuration.
+            return false;
+        }
         return code.is(Trait.EXPECTED_IN_MAINTENANCE)
                 || code == FindingCode.NO_FAULT_TOLERANCE
-                || (code.scope() != FindingCode.Scope.CLUSTER && !code.is(Trait.REPORTED_IN_MAINTENANCE));
+                || code.scope() != FindingCode.Scope.CLUSTER;
     }
 
     /** Returns whether the finding is about a new service VIP whose service is probably still being deployed. */

@@ -7,12 +7,13 @@ import dev.holdfast.swarm.core.time.Timestamp;
 import java.util.Optional;
 
 /**
- * Decides whether a problem is expected from where this host stands, so that it is no news.
+ * Decides whether another alert already covers a problem, like Alertmanager's inhibition rules. That alert is either the
+ * problem's root cause or this host's isolation. Unlike an expected finding, the problem stays in the status.
  *
  * @param isolated whether this host is cut off from the network
  * @param reconnectedAt when this host last reached a lost host again, after at least half of the hosts had been lost
  */
-record Expectations(boolean isolated, Optional<Timestamp> reconnectedAt, Timestamp now) {
+record Inhibition(boolean isolated, Optional<Timestamp> reconnectedAt, Timestamp now) {
 
     /** Returns whether the problem must not fire, nor be announced if it already has. */
     boolean mutes(Problem problem) {
