@@ -50,7 +50,15 @@ class ArchitectureTest {
 
     @Test
     void monitoringStagesDependOnlyOnEarlierStages() {
-        List<String> stages = List.of("status.triage", "status.host", "status.cluster", "status.format", "problems", "history", "alerts", "views");
+        List<String> stages = List.of(
+                "status.triage",
+                "status.host",
+                "status.cluster",
+                "status.format",
+                "problems",
+                "history",
+                "alerts",
+                "views");
         for (int earlier = 0; earlier < stages.size(); earlier++) {
             for (String later : stages.subList(earlier + 1, stages.size())) {
                 assertNoDependency("..monitoring." + stages.get(earlier) + "..", "..monitoring." + later + "..");

@@ -1,9 +1,9 @@
 package dev.holdfast.agent.cli;
 
-import dev.holdfast.agent.runtime.HoldfastVersion;
 import dev.holdfast.agent.runtime.ConfigSupplier;
 import dev.holdfast.agent.runtime.ControlException;
 import dev.holdfast.agent.runtime.DefaultPaths;
+import dev.holdfast.agent.runtime.HoldfastVersion;
 import dev.holdfast.agent.runtime.StartupException;
 import dev.holdfast.agent.runtime.log.LogSetup;
 import dev.holdfast.agent.runtime.text.Printable;

@@ -45,8 +45,7 @@ public enum FindingCode implements LabeledEnum {
     SWARM_DIVERGED(error().is(NEEDS_PERSON, ENDANGERS_DATA, DISTORTS_EFFECTS)
             .delay(Delay.SHORT)
             .evidence(Evidence.REPORTER)),
-    TWO_LEADERS(
-            error().is(DISTORTS_EFFECTS, NEEDS_PERSON, ENDANGERS_DATA).evidence(Evidence.LEADER)),
+    TWO_LEADERS(error().is(DISTORTS_EFFECTS, NEEDS_PERSON, ENDANGERS_DATA).evidence(Evidence.LEADER)),
     HOST_UNREACHABLE(error().is(HOST_INCIDENT, SHOWN_UNDER_CAUSE)
             .delay(Delay.LONG)
             .evidence(Evidence.HOST_RETURN)
@@ -163,8 +162,7 @@ public enum FindingCode implements LabeledEnum {
             error().is(ENDANGERS_DATA, SHOWN_UNDER_CAUSE).delay(Delay.NONE).causedBy(LISTED_BY_CAUSE, oldContainers())),
 
     // The warning is only useful before the node returns.
-    NODE_RETURN_UNPROTECTED(
-            warning().is(ABOUT_NODE, EXPECTED_IN_ABSENCE).delay(Delay.NONE)),
+    NODE_RETURN_UNPROTECTED(warning().is(ABOUT_NODE, EXPECTED_IN_ABSENCE).delay(Delay.NONE)),
     NODE_ON_HOLD(note().is(ABOUT_NODE).causedBy(WHOLE_SWARM, leaderFailures()).causedBy(SAME_SUBJECT, lostNode())),
     TEMPORARY_PIN(note().causedBy(WHOLE_SWARM, leaderFailures()).causedBy(SAME_SUBJECT, lostNode())),
     SERVICE_NOT_PINNED(warning().causedBy(LISTED_BY_CAUSE, oldContainers()).causedBy(SAME_SUBJECT, DATA_LEFT_BEHIND)),

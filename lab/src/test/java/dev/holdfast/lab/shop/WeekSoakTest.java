@@ -1,6 +1,5 @@
 package dev.holdfast.lab.shop;
 
-import org.awaitility.core.ConditionTimeoutException;
 import static dev.holdfast.lab.Polling.holdsFor;
 import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -26,6 +25,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.assertj.core.api.SoftAssertions;
+import org.awaitility.core.ConditionTimeoutException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -273,8 +273,12 @@ class WeekSoakTest {
             written.awaitWrites(LIMIT);
         } catch (ConditionTimeoutException e) {
             String service = "home_" + store.service();
-            boolean isRunning = !homesOf(store).getFirst().docker("ps", "--quiet", "--filter", "name=" + service).isBlank();
-            if (!isRunning || cluster.engines().stream().noneMatch(engine -> engine.hasLogged("failed to add peer entry"))) {
+            boolean isRunning = !homesOf(store)
+                    .getFirst()
+                    .docker("ps", "--quiet", "--filter", "name=" + service)
+                    .isBlank();
+            if (!isRunning
+                    || cluster.engines().stream().noneMatch(engine -> engine.hasLogged("failed to add peer entry"))) {
                 throw e;
             }
             System.out.printf("week: Docker lost the forwarding entry for %s, so it needed an update%n", service);

@@ -14,7 +14,7 @@ record ChatPayload(
         @JsonProperty("unfurl_links") boolean unfurlLinks,
         @JsonProperty("unfurl_media") boolean unfurlMedia) {
 
-    /** The last line that {@link MessageComposer} writes. It stays outside of the code block, so that it is a link. */
+    /** The last line that {@link DraftBuilder} writes. It stays outside of the code block, so that it is a link. */
     private static final Pattern RUNBOOK =
             Pattern.compile("\nRunbook: http://[\\p{XDigit}.:\\[\\]]+/runbooks#[\\w-]+$");
 

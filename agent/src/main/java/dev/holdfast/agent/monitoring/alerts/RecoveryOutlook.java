@@ -1,7 +1,7 @@
 package dev.holdfast.agent.monitoring.alerts;
 
-import dev.holdfast.agent.monitoring.status.host.HostReport;
 import dev.holdfast.agent.monitoring.status.cluster.Presence;
+import dev.holdfast.agent.monitoring.status.host.HostReport;
 import dev.holdfast.agent.monitoring.status.host.SwarmReport;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.recovery.Recovery.Phase;

@@ -1,7 +1,7 @@
 package dev.holdfast.agent.monitoring.history;
 
-import dev.holdfast.agent.monitoring.status.host.HostReport;
 import dev.holdfast.agent.monitoring.status.cluster.Presence;
+import dev.holdfast.agent.monitoring.status.host.HostReport;
 import dev.holdfast.agent.runtime.text.TextFormat;
 import java.time.Duration;
 import java.util.List;

@@ -1,10 +1,10 @@
 package dev.holdfast.agent.monitoring.views;
 
 import dev.holdfast.agent.cluster.peers.PeersStatus;
-import dev.holdfast.agent.monitoring.status.host.AgentSnapshot;
 import dev.holdfast.agent.monitoring.status.cluster.ClusterReport;
-import dev.holdfast.agent.monitoring.status.host.HostReport;
 import dev.holdfast.agent.monitoring.status.format.ReportCodec;
+import dev.holdfast.agent.monitoring.status.host.AgentSnapshot;
+import dev.holdfast.agent.monitoring.status.host.HostReport;
 import dev.holdfast.agent.monitoring.status.triage.StaleNodes;
 import dev.holdfast.agent.runtime.text.JsonCodec;
 import dev.holdfast.config.HoldfastConfig;

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.agent.findings.Finding;
 import dev.holdfast.agent.findings.FindingCode;
+import dev.holdfast.agent.monitoring.status.Reports;
 import dev.holdfast.agent.monitoring.status.cluster.ClusterReport;
 import dev.holdfast.agent.monitoring.status.host.HostReport;
-import dev.holdfast.agent.monitoring.status.Reports;
 import dev.holdfast.agent.runtime.text.JsonCodec;
 import dev.holdfast.swarm.core.time.Timestamp;
 import java.time.Duration;

@@ -1,8 +1,5 @@
 package dev.holdfast.agent.monitoring.status;
 
-import dev.holdfast.agent.monitoring.status.format.ReportCodec;
-import dev.holdfast.agent.monitoring.status.cluster.ClusterReport;
-import dev.holdfast.agent.monitoring.status.host.HostReport;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.contentOf;
 
@@ -12,6 +9,9 @@ import dev.holdfast.agent.findings.Catalog;
 import dev.holdfast.agent.findings.Definition.Trait;
 import dev.holdfast.agent.findings.Finding;
 import dev.holdfast.agent.findings.FindingCode;
+import dev.holdfast.agent.monitoring.status.cluster.ClusterReport;
+import dev.holdfast.agent.monitoring.status.format.ReportCodec;
+import dev.holdfast.agent.monitoring.status.host.HostReport;
 import dev.holdfast.agent.runtime.text.JsonCodec;
 import dev.holdfast.agent.runtime.text.TextFormat;
 import java.io.IOException;

@@ -1,12 +1,12 @@
 package dev.holdfast.agent.monitoring.status;
 
-import dev.holdfast.agent.monitoring.status.host.SwarmReport;
-import dev.holdfast.agent.monitoring.status.cluster.ClusterReport;
-import dev.holdfast.agent.monitoring.status.host.HostReport;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.agent.cluster.peers.PeersStatus;
+import dev.holdfast.agent.monitoring.status.cluster.ClusterReport;
+import dev.holdfast.agent.monitoring.status.host.HostReport;
+import dev.holdfast.agent.monitoring.status.host.SwarmReport;
 import dev.holdfast.agent.runtime.text.JsonCodec;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -1,10 +1,5 @@
 package dev.holdfast.agent.monitoring.status.cluster;
 
-import dev.holdfast.agent.monitoring.status.host.SwarmReport;
-import dev.holdfast.agent.monitoring.status.host.SwarmMembership;
-import dev.holdfast.agent.monitoring.status.host.InstanceReport;
-import dev.holdfast.agent.monitoring.status.triage.Triage;
-import dev.holdfast.agent.monitoring.status.host.HostReport;
 import dev.holdfast.agent.cluster.SettingStatus;
 import dev.holdfast.agent.findings.Definition.Trait;
 import dev.holdfast.agent.findings.Finding;
@@ -12,6 +7,11 @@ import dev.holdfast.agent.findings.FindingCode;
 import dev.holdfast.agent.findings.RootCauses;
 import dev.holdfast.agent.monitoring.status.cluster.ClusterReport.Agent;
 import dev.holdfast.agent.monitoring.status.cluster.ClusterReport.UnreachableReason;
+import dev.holdfast.agent.monitoring.status.host.HostReport;
+import dev.holdfast.agent.monitoring.status.host.InstanceReport;
+import dev.holdfast.agent.monitoring.status.host.SwarmMembership;
+import dev.holdfast.agent.monitoring.status.host.SwarmReport;
+import dev.holdfast.agent.monitoring.status.triage.Triage;
 import dev.holdfast.agent.runtime.text.Installation;
 import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.swarm.core.address.ServiceAddress;

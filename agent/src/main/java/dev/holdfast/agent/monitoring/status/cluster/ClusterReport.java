@@ -1,11 +1,5 @@
 package dev.holdfast.agent.monitoring.status.cluster;
 
-import dev.holdfast.agent.monitoring.status.host.SwarmReport;
-import dev.holdfast.agent.monitoring.status.host.SwarmMembership;
-import dev.holdfast.agent.monitoring.status.host.ServiceList;
-import dev.holdfast.agent.monitoring.status.host.InstanceReport;
-import dev.holdfast.agent.monitoring.status.host.ServicesReport;
-import dev.holdfast.agent.monitoring.status.host.HostReport;
 import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_ABSENT;
 
 import com.fasterxml.jackson.annotation.JsonCreator;
@@ -14,6 +8,12 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import dev.holdfast.agent.findings.Finding;
 import dev.holdfast.agent.findings.FindingCode;
+import dev.holdfast.agent.monitoring.status.host.HostReport;
+import dev.holdfast.agent.monitoring.status.host.InstanceReport;
+import dev.holdfast.agent.monitoring.status.host.ServiceList;
+import dev.holdfast.agent.monitoring.status.host.ServicesReport;
+import dev.holdfast.agent.monitoring.status.host.SwarmMembership;
+import dev.holdfast.agent.monitoring.status.host.SwarmReport;
 import dev.holdfast.agent.runtime.text.Printable;
 import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;

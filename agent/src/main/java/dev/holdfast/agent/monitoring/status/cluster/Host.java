@@ -1,14 +1,14 @@
 package dev.holdfast.agent.monitoring.status.cluster;
 
-import dev.holdfast.agent.monitoring.status.host.SwarmReport;
-import dev.holdfast.agent.monitoring.status.host.HostReport;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonPropertyOrder;
 import dev.holdfast.agent.findings.Finding;
 import dev.holdfast.agent.monitoring.status.cluster.ClusterReport.Agent;
 import dev.holdfast.agent.monitoring.status.cluster.ClusterReport.UnreachableReason;
+import dev.holdfast.agent.monitoring.status.host.HostReport;
 import dev.holdfast.agent.monitoring.status.host.SwarmMembership.Node;
+import dev.holdfast.agent.monitoring.status.host.SwarmReport;
 import dev.holdfast.swarm.core.cluster.Availability;
 import dev.holdfast.swarm.core.cluster.NodeState;
 import dev.holdfast.swarm.core.cluster.SwarmState;

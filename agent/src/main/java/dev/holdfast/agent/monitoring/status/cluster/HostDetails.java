@@ -1,10 +1,10 @@
 package dev.holdfast.agent.monitoring.status.cluster;
 
-import dev.holdfast.agent.monitoring.status.host.SwarmReport;
-import dev.holdfast.agent.monitoring.status.host.SwarmMembership;
-import dev.holdfast.agent.monitoring.status.host.InstanceReport;
 import dev.holdfast.agent.monitoring.status.cluster.ClusterReport.Agent;
 import dev.holdfast.agent.monitoring.status.cluster.ClusterReport.UnreachableReason;
+import dev.holdfast.agent.monitoring.status.host.InstanceReport;
+import dev.holdfast.agent.monitoring.status.host.SwarmMembership;
+import dev.holdfast.agent.monitoring.status.host.SwarmReport;
 import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.swarm.core.cluster.Availability;
 import dev.holdfast.swarm.core.cluster.SwarmState;

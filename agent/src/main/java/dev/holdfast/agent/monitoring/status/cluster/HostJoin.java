@@ -1,12 +1,12 @@
 package dev.holdfast.agent.monitoring.status.cluster;
 
-import dev.holdfast.agent.monitoring.status.host.SwarmReport;
-import dev.holdfast.agent.monitoring.status.host.SwarmMembership;
 import dev.holdfast.agent.monitoring.status.cluster.ClusterReport.Agent;
 import dev.holdfast.agent.monitoring.status.cluster.ClusterReport.UnreachableReason;
 import dev.holdfast.agent.monitoring.status.cluster.Host.Liveness;
 import dev.holdfast.agent.monitoring.status.cluster.Host.Role;
+import dev.holdfast.agent.monitoring.status.host.SwarmMembership;
 import dev.holdfast.agent.monitoring.status.host.SwarmMembership.Node;
+import dev.holdfast.agent.monitoring.status.host.SwarmReport;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.NodeRole;
 import dev.holdfast.swarm.core.cluster.Quorum;

@@ -1,12 +1,12 @@
 package dev.holdfast.agent.monitoring.status.cluster;
 
-import dev.holdfast.agent.monitoring.status.host.SwarmReport;
-import dev.holdfast.agent.monitoring.status.triage.PlannedWork;
-import dev.holdfast.agent.monitoring.status.triage.Triage;
-import dev.holdfast.agent.monitoring.status.host.HostReport;
 import dev.holdfast.agent.cluster.peers.PeersStatus;
 import dev.holdfast.agent.monitoring.status.cluster.ClusterReport.Agent;
 import dev.holdfast.agent.monitoring.status.cluster.ClusterReport.UnreachableReason;
+import dev.holdfast.agent.monitoring.status.host.HostReport;
+import dev.holdfast.agent.monitoring.status.host.SwarmReport;
+import dev.holdfast.agent.monitoring.status.triage.PlannedWork;
+import dev.holdfast.agent.monitoring.status.triage.Triage;
 import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmState;

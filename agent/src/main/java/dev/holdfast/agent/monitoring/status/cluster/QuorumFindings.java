@@ -1,10 +1,10 @@
 package dev.holdfast.agent.monitoring.status.cluster;
 
-import dev.holdfast.agent.monitoring.status.host.SwarmReport;
-import dev.holdfast.agent.monitoring.status.host.PlanReport;
-import dev.holdfast.agent.monitoring.status.host.ServicesReport;
 import dev.holdfast.agent.findings.Finding;
 import dev.holdfast.agent.findings.FindingCode;
+import dev.holdfast.agent.monitoring.status.host.PlanReport;
+import dev.holdfast.agent.monitoring.status.host.ServicesReport;
+import dev.holdfast.agent.monitoring.status.host.SwarmReport;
 import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmState;

@@ -1,8 +1,8 @@
 package dev.holdfast.agent.monitoring.status.cluster;
 
-import dev.holdfast.agent.monitoring.status.host.SwarmReport;
-import dev.holdfast.agent.monitoring.status.host.SwarmMembership;
 import dev.holdfast.agent.monitoring.status.cluster.ClusterReport.Agent;
+import dev.holdfast.agent.monitoring.status.host.SwarmMembership;
+import dev.holdfast.agent.monitoring.status.host.SwarmReport;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.quarantine.Situation;
 import java.util.ArrayList;

@@ -1,7 +1,5 @@
 package dev.holdfast.agent.monitoring.status.cluster;
 
-import dev.holdfast.agent.monitoring.status.host.InstanceReport;
-import dev.holdfast.agent.monitoring.status.host.VrrpReport;
 import dev.holdfast.agent.failover.track.TrackerEffect;
 import dev.holdfast.agent.failover.track.TrackerStatus;
 import dev.holdfast.agent.findings.Finding;
@@ -9,7 +7,9 @@ import dev.holdfast.agent.findings.FindingCode;
 import dev.holdfast.agent.monitoring.status.cluster.AddressGroup.Member;
 import dev.holdfast.agent.monitoring.status.cluster.ClusterReport.Agent;
 import dev.holdfast.agent.monitoring.status.cluster.ClusterReport.UnreachableReason;
+import dev.holdfast.agent.monitoring.status.host.InstanceReport;
 import dev.holdfast.agent.monitoring.status.host.InstanceReport.TransportMode;
+import dev.holdfast.agent.monitoring.status.host.VrrpReport;
 import dev.holdfast.agent.runtime.DefaultPaths;
 import dev.holdfast.config.TrackerKind;
 import dev.holdfast.swarm.core.world.nodes.KnownPeers;

@@ -1,14 +1,14 @@
 package dev.holdfast.agent.monitoring.status.format;
 
-import dev.holdfast.agent.monitoring.status.cluster.AddressGroup;
-import dev.holdfast.agent.monitoring.status.host.ServiceList;
-import dev.holdfast.agent.monitoring.status.cluster.SwarmOverview;
-import dev.holdfast.agent.monitoring.status.cluster.ClusterReport;
-import dev.holdfast.agent.monitoring.status.cluster.Host;
 import dev.holdfast.agent.cluster.peers.PeersStatus;
 import dev.holdfast.agent.findings.FindingCode;
+import dev.holdfast.agent.monitoring.status.cluster.AddressGroup;
 import dev.holdfast.agent.monitoring.status.cluster.AddressGroup.Member;
+import dev.holdfast.agent.monitoring.status.cluster.ClusterReport;
 import dev.holdfast.agent.monitoring.status.cluster.ClusterReport.Agent;
+import dev.holdfast.agent.monitoring.status.cluster.Host;
+import dev.holdfast.agent.monitoring.status.cluster.SwarmOverview;
+import dev.holdfast.agent.monitoring.status.host.ServiceList;
 import dev.holdfast.agent.runtime.text.HostCommands;
 import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.swarm.core.reason.LabeledEnum;

@@ -1,14 +1,14 @@
 package dev.holdfast.agent.monitoring.status.format;
 
-import dev.holdfast.agent.monitoring.status.host.SwarmReport;
-import dev.holdfast.agent.monitoring.status.host.PlanReport;
-import dev.holdfast.agent.monitoring.status.cluster.SwarmOverview;
-import dev.holdfast.agent.monitoring.status.host.ServicesReport;
-import dev.holdfast.agent.monitoring.status.host.HostReport;
 import static dev.holdfast.agent.runtime.text.TextFormat.lineIfPresent;
 import static dev.holdfast.agent.runtime.text.TextFormat.lines;
 import static dev.holdfast.agent.runtime.text.TextFormat.prefixIfPresent;
 
+import dev.holdfast.agent.monitoring.status.cluster.SwarmOverview;
+import dev.holdfast.agent.monitoring.status.host.HostReport;
+import dev.holdfast.agent.monitoring.status.host.PlanReport;
+import dev.holdfast.agent.monitoring.status.host.ServicesReport;
+import dev.holdfast.agent.monitoring.status.host.SwarmReport;
 import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmState;

@@ -1,8 +1,5 @@
 package dev.holdfast.agent.monitoring.status.format;
 
-import dev.holdfast.agent.monitoring.status.host.InstanceReport;
-import dev.holdfast.agent.monitoring.status.host.VrrpReport;
-import dev.holdfast.agent.monitoring.status.host.HostReport;
 import static dev.holdfast.agent.runtime.text.TextFormat.counts;
 import static dev.holdfast.agent.runtime.text.TextFormat.lineIfPresent;
 import static dev.holdfast.agent.runtime.text.TextFormat.lines;
@@ -13,6 +10,9 @@ import dev.holdfast.agent.cluster.peers.PeersStatus;
 import dev.holdfast.agent.failover.track.TrackerEffect;
 import dev.holdfast.agent.failover.track.TrackerStatus;
 import dev.holdfast.agent.findings.RootCauses;
+import dev.holdfast.agent.monitoring.status.host.HostReport;
+import dev.holdfast.agent.monitoring.status.host.InstanceReport;
+import dev.holdfast.agent.monitoring.status.host.VrrpReport;
 import dev.holdfast.agent.runtime.text.HostCommands;
 import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.swarm.core.address.ServiceAddress;

@@ -1,12 +1,12 @@
 package dev.holdfast.agent.monitoring.status.format;
 
-import dev.holdfast.agent.monitoring.status.cluster.ClusterReport;
-import dev.holdfast.agent.monitoring.status.host.HostReport;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.holdfast.agent.monitoring.status.cluster.ClusterReport;
+import dev.holdfast.agent.monitoring.status.host.HostReport;
 import dev.holdfast.agent.runtime.text.JsonCodec;
 import dev.holdfast.agent.runtime.text.Printable;
 import dev.holdfast.swarm.host.StateDirectory;

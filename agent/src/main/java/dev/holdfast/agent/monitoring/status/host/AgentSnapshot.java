@@ -1,6 +1,5 @@
 package dev.holdfast.agent.monitoring.status.host;
 
-import dev.holdfast.agent.monitoring.status.triage.PlannedWork;
 import dev.holdfast.agent.cluster.SettingStatus;
 import dev.holdfast.agent.cluster.heal.HealerStatus;
 import dev.holdfast.agent.cluster.peers.PeersStatus;
@@ -8,6 +7,7 @@ import dev.holdfast.agent.failover.notify.HookCounters;
 import dev.holdfast.agent.failover.track.TrackerEffect;
 import dev.holdfast.agent.failover.track.TrackerStatus;
 import dev.holdfast.agent.findings.Finding;
+import dev.holdfast.agent.monitoring.status.triage.PlannedWork;
 import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.swarm.core.address.ServiceAddress;
 import dev.holdfast.vrrp.election.TransitionReason;

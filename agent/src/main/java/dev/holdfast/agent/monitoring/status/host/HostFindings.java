@@ -1,15 +1,15 @@
 package dev.holdfast.agent.monitoring.status.host;
 
-import dev.holdfast.agent.monitoring.status.triage.StaleNodes;
-import dev.holdfast.agent.monitoring.status.triage.PlannedAbsence;
-import dev.holdfast.agent.monitoring.status.triage.PlannedWork;
-import dev.holdfast.agent.monitoring.status.triage.Triage;
 import dev.holdfast.agent.cluster.heal.HealerStatus;
 import dev.holdfast.agent.failover.track.TrackerEffect;
 import dev.holdfast.agent.findings.Definition.Trait;
 import dev.holdfast.agent.findings.Finding;
 import dev.holdfast.agent.findings.FindingCode;
 import dev.holdfast.agent.findings.swarm.Findings;
+import dev.holdfast.agent.monitoring.status.triage.PlannedAbsence;
+import dev.holdfast.agent.monitoring.status.triage.PlannedWork;
+import dev.holdfast.agent.monitoring.status.triage.StaleNodes;
+import dev.holdfast.agent.monitoring.status.triage.Triage;
 import dev.holdfast.agent.runtime.text.HostCommands;
 import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.config.report.ConfigWarning.WarningReason;

@@ -75,7 +75,8 @@ public final class StaleNodes {
     /** Returns whether the finding is only about stale nodes, for which {@link #findings} has a note instead. */
     boolean explains(Finding finding) {
         // A host that has rejoined also has a node that is up, which these two findings cannot be about.
-        boolean isAboutDownNode = finding.code() == FindingCode.NODE_DOWN || finding.code() == FindingCode.NODE_RETURN_UNPROTECTED;
+        boolean isAboutDownNode =
+                finding.code() == FindingCode.NODE_DOWN || finding.code() == FindingCode.NODE_RETURN_UNPROTECTED;
         return finding.is(Trait.ABOUT_NODE)
                 && areAllStale(nodes().filter(node -> node.host().equals(finding.subject()))
                         .filter(node -> node.downSince().isPresent() || !isAboutDownNode));

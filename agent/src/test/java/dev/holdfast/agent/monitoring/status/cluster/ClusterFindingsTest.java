@@ -1,9 +1,5 @@
 package dev.holdfast.agent.monitoring.status.cluster;
 
-import dev.holdfast.agent.monitoring.status.format.ClusterStatusText;
-import dev.holdfast.agent.monitoring.status.triage.PlannedWork;
-import dev.holdfast.agent.monitoring.status.triage.Triage;
-import dev.holdfast.agent.monitoring.status.Reports;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.argumentSet;
 
@@ -13,6 +9,10 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.agent.findings.Finding;
 import dev.holdfast.agent.findings.FindingCode;
+import dev.holdfast.agent.monitoring.status.Reports;
+import dev.holdfast.agent.monitoring.status.format.ClusterStatusText;
+import dev.holdfast.agent.monitoring.status.triage.PlannedWork;
+import dev.holdfast.agent.monitoring.status.triage.Triage;
 import dev.holdfast.agent.runtime.text.JsonCodec;
 import dev.holdfast.vrrp.election.VrrpState;
 import java.time.Clock;

@@ -1,11 +1,11 @@
 package dev.holdfast.agent.monitoring.status.cluster;
 
-import dev.holdfast.agent.monitoring.status.format.ReportCodec;
-import dev.holdfast.agent.monitoring.status.format.ClusterStatusText;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.agent.monitoring.alerts.ScriptedCluster;
 import dev.holdfast.agent.monitoring.alerts.ScriptedCluster.Host;
+import dev.holdfast.agent.monitoring.status.format.ClusterStatusText;
+import dev.holdfast.agent.monitoring.status.format.ReportCodec;
 import dev.holdfast.agent.runtime.text.JsonCodec;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,11 +1,11 @@
 package dev.holdfast.agent.monitoring.status.cluster;
 
-import dev.holdfast.agent.monitoring.status.format.ClusterStatusText;
-import dev.holdfast.agent.monitoring.status.Reports;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.holdfast.agent.findings.Finding;
+import dev.holdfast.agent.monitoring.status.Reports;
+import dev.holdfast.agent.monitoring.status.format.ClusterStatusText;
 import java.time.Clock;
 import java.time.Instant;
 import java.time.ZoneOffset;

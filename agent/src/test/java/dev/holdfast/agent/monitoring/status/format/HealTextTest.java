@@ -1,9 +1,9 @@
 package dev.holdfast.agent.monitoring.status.format;
 
-import dev.holdfast.agent.monitoring.status.host.HostReport;
-import dev.holdfast.agent.monitoring.status.Reports;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.agent.monitoring.status.Reports;
+import dev.holdfast.agent.monitoring.status.host.HostReport;
 import java.time.Clock;
 import java.time.Instant;
 import java.time.ZoneOffset;

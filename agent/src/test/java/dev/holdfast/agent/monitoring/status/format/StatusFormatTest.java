@@ -1,12 +1,12 @@
 package dev.holdfast.agent.monitoring.status.format;
 
-import dev.holdfast.agent.monitoring.status.SampleReports;
-import dev.holdfast.agent.monitoring.status.GoldenFile;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.agent.api.commands.ControlCommands;
 import dev.holdfast.agent.monitoring.history.Description;
 import dev.holdfast.agent.monitoring.history.Event;
+import dev.holdfast.agent.monitoring.status.GoldenFile;
+import dev.holdfast.agent.monitoring.status.SampleReports;
 import dev.holdfast.agent.runtime.text.JsonCodec;
 import java.io.IOException;
 import java.util.List;

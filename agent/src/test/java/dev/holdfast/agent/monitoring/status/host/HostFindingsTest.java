@@ -1,7 +1,5 @@
 package dev.holdfast.agent.monitoring.status.host;
 
-import dev.holdfast.agent.monitoring.status.triage.PlannedWork;
-import dev.holdfast.agent.monitoring.status.WorldFixtures;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.agent.Fixtures;
@@ -10,6 +8,8 @@ import dev.holdfast.agent.cluster.peers.PeersStatus;
 import dev.holdfast.agent.failover.notify.HookCounters;
 import dev.holdfast.agent.findings.Finding;
 import dev.holdfast.agent.findings.FindingCode;
+import dev.holdfast.agent.monitoring.status.WorldFixtures;
+import dev.holdfast.agent.monitoring.status.triage.PlannedWork;
 import dev.holdfast.config.report.ConfigWarning;
 import dev.holdfast.config.report.ConfigWarning.WarningReason;
 import dev.holdfast.config.report.Position;

@@ -1,7 +1,5 @@
 package dev.holdfast.agent.monitoring.status.host;
 
-import dev.holdfast.agent.monitoring.status.triage.PlannedWork;
-import dev.holdfast.agent.monitoring.status.WorldFixtures;
 import static dev.holdfast.swarm.core.cluster.TaskState.COMPLETE;
 import static dev.holdfast.swarm.core.cluster.TaskState.FAILED;
 import static dev.holdfast.swarm.core.cluster.TaskState.PENDING;
@@ -16,6 +14,8 @@ import dev.holdfast.agent.findings.Finding;
 import dev.holdfast.agent.findings.FindingCode;
 import dev.holdfast.agent.findings.RootCauses;
 import dev.holdfast.agent.findings.swarm.Findings;
+import dev.holdfast.agent.monitoring.status.WorldFixtures;
+import dev.holdfast.agent.monitoring.status.triage.PlannedWork;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.Availability;
 import dev.holdfast.swarm.core.cluster.DataLocation;
