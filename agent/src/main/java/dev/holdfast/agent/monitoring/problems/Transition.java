@@ -65,8 +65,15 @@ public record Transition(Problem problem, Finding finding, boolean returned, boo
             case NO_MASTER, VIP_NOT_SERVED ->
                 report.findOwner(subject).map(owner -> over.orElseThrow().with("owner", owner));
             case NODE_NOT_REMOVED -> over.filter(_ -> isUnlisted(subject, report));
+            case SWARM_DIVERGED -> over.filter(_ -> isMerged(report.presence()));
             default -> Optional.empty();
         };
+    }
+
+    private static boolean isMerged(Presence presence) {
+        return presence.hasLeader()
+                && !presence.lacksReports()
+                && presence.views().allMatch(swarm -> swarm.quarantine().isEmpty());
     }
 
     private static boolean isRunning(String name, ClusterReport report) {
