@@ -42,6 +42,7 @@ import dev.holdfast.swarm.host.StateDirectory;
 import dev.holdfast.swarm.journal.Journal;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -416,9 +417,13 @@ class ReconcilerTest {
                 }
                 throw new InternalError("the agent is killed");
             }
-            return method.isDefault()
-                    ? InvocationHandler.invokeDefault(proxy, method, arguments)
-                    : method.invoke(files, arguments);
+            try {
+                return method.isDefault()
+                        ? InvocationHandler.invokeDefault(proxy, method, arguments)
+                        : method.invoke(files, arguments);
+            } catch (InvocationTargetException e) {
+                throw e.getCause();
+            }
         };
         return (StateDirectory) Proxy.newProxyInstance(
                 StateDirectory.class.getClassLoader(), new Class<?>[] {StateDirectory.class}, handler);

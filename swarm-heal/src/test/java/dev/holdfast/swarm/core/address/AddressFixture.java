@@ -52,6 +52,8 @@ import org.junit.jupiter.api.BeforeEach;
  * <p>The VIP starts as {@code CONFIGURED}, which containers cannot claim. A {@code SERVICE} VIP exists only for
  * containers, and a {@code SHARED} VIP is both. No VRRP runs: the VIP moves only if a test moves it.
  */
+// A node only keeps a reference to the fixture for its sensors, which run later.
+@SuppressWarnings("this-escape")
 public abstract class AddressFixture {
     /** The time until a closed port causes a finding: it is probed, reported, and tolerated for 9 s. */
     protected static final int WARNING_SECONDS = 12;

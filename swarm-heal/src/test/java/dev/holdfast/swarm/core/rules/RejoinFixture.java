@@ -34,6 +34,8 @@ import java.util.stream.Stream;
  * <p>The epoch is the number of forced recoveries. A fork is a copy of the Raft state that is still in use after
  * another manager has forced a new cluster.
  */
+// The builder only keeps a reference to the fixture for a sensor, which runs later.
+@SuppressWarnings("this-escape")
 public abstract class RejoinFixture {
     /** The plans that these tests expect, each with the labels of its kind, optional target and reason. */
     protected enum Decision {
