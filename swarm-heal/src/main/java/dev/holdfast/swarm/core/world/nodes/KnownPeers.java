@@ -170,8 +170,12 @@ public record KnownPeers(
                 .filter(peer -> isAtAddress.test(peer) || peer.report().nodeId().equals(node.nodeId()))
                 .sorted(Comparator.comparing(Peer::reportedAt).reversed())
                 .toList();
+        // A renamed agent leaves a last report under its former name, which may match the node's name better.
+        Predicate<Peer> isSuperseded = peer -> !isAtAddress.test(peer)
+                && peer.reportedAt()
+                        .hasReachedAge(PRESENCE_TIMEOUT, latestFirst.getFirst().reportedAt());
         return node.findAgent(
-                latestFirst,
+                latestFirst.stream().filter(isSuperseded.negate()).toList(),
                 peer -> HostIdentity.ofAgent(
                         peer.name(), peer.report().nodeId(), isAtAddress.test(peer) ? node.addresses() : List.of()),
                 nodes.stream().map(HostIdentity::of).toList());

@@ -107,4 +107,23 @@ class KnownPeersTest {
         assertThat(peers.findByNode(node, List.of())).contains(HEALTHY_PEER);
         assertThat(peers.findByNode(namesake, List.of())).isEmpty();
     }
+
+    @Test
+    void prefersRenamedAgentToItsFormerName() {
+        Heartbeat former = HEALTHY_PEER.report();
+        KnownPeers.Peer renamed = KnownPeers.Peer.of(
+                new Heartbeat(
+                        "renamed", false, former.swarm(), former.containers(), former.healing(), former.serving()),
+                START.plus(Duration.ofMinutes(1)));
+        KnownPeers peers = new KnownPeers(
+                /* channelDisabled= */ false,
+                /* memberCount= */ 3,
+                List.of(HEALTHY_PEER, renamed),
+                Set.of(former.agent(), renamed.name()),
+                Map.of());
+        HostIdentity node = HostIdentity.ofNode(
+                former.nodeId().orElseThrow(), Optional.of(former.agent()), Optional.of("100.64.0.2"));
+
+        assertThat(peers.findByNode(node, List.of())).contains(renamed);
+    }
 }
