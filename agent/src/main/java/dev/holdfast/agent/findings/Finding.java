@@ -196,19 +196,6 @@ public record Finding(
         return severity != Severity.NOTE;
     }
 
-    /** Returns whether the notification is a critical alert. */
-    public boolean needsCriticalAlert() {
-        return isError() || (isProblem() && is(Trait.ENDANGERS_DATA));
-    }
-
-    /**
-     * Returns whether the finding may get an alert even as the effect of another one. A warning only does if it needs a
-     * person now, rather than before the next failure.
-     */
-    public boolean alertsUnderCause() {
-        return isError() || (isProblem() && is(Trait.NEEDS_PERSON) && !is(Trait.THREATENS_REDUNDANCY));
-    }
-
     public boolean remote() {
         return marks.contains(Mark.REMOTE);
     }

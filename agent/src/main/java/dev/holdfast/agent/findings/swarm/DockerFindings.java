@@ -105,13 +105,9 @@ final class DockerFindings {
             // A forced recovery has just removed the other managers, whose absence is already reported.
             return List.of();
         }
-        finding = finding.with("managers", quorum.members())
+        return List.of(finding.with("managers", quorum.members())
                 .with("reachable", quorum.votes())
                 .with("allReachable", quorum.votes() == quorum.members())
-                .with("quorum", quorum.requiredVotes());
-        // A manager that has returned after a forced recovery rejoins Raft by itself. Until then, the finding is a
-        // temporary note, which causes no new alert, but does not resolve one that is already firing.
-        boolean managerReturns = world.nodes().stream().anyMatch(node -> node.isReady() && node.isOutsideRaft());
-        return List.of(managerReturns ? finding.asTemporaryNote().withoutRemedy() : finding);
+                .with("quorum", quorum.requiredVotes()));
     }
 }

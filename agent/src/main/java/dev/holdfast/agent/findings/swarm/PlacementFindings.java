@@ -6,7 +6,6 @@ import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.world.World;
-import dev.holdfast.swarm.core.world.nodes.KnownPeers;
 import dev.holdfast.swarm.core.world.queries.Query;
 import dev.holdfast.swarm.core.world.services.DataNodes;
 import dev.holdfast.swarm.core.world.services.TaskMap;
@@ -172,9 +171,7 @@ final class PlacementFindings {
     private static boolean isUsedByStandaloneContainer(String serviceId, SwarmNode node, World world) {
         Optional<Set<String>> dataKeys = world.isOwnNode(node.id())
                 ? world.successfulResult(new Query.ListStandaloneData())
-                : world.peerReports(KnownPeers.PRESENCE_TIMEOUT).stream()
-                        .filter(report -> report.isFromNode(node.id()))
-                        .findFirst()
+                : world.currentReportOf(node)
                         .flatMap(report -> report.containers().standaloneData());
         return world.workload()
                 .flatMap(workload -> workload.findServiceById(serviceId))

@@ -28,7 +28,7 @@ import java.util.function.Supplier;
  * Batches the {@link News} for one receiver into notifications, and elects the host that sends them. Nothing is queued:
  * each notification, also a retry, is composed from the latest state.
  *
- * <p>Each batch waits for what is about to join it, but never longer than {@link Delays#MAX_WAIT}. Every host runs this
+ * <p>Each batch waits for what is about to join it, for up to {@link Delays#MAX_WAIT}. Every host runs this
  * policy, so that any host can take over. This class does no I/O and is not thread-safe.
  */
 final class AlertPolicy {

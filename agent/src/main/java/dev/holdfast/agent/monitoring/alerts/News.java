@@ -86,11 +86,12 @@ record News(Problems problems, AlertHistory history) {
                 .toList();
     }
 
-    /** Returns the data problem of a service whose own fault has ended, if no notification has closed that alert. */
+    /** Returns the data problem of a service that runs again, if no notification has closed the alert for its fault. */
     Optional<Finding> findServiceBackWithoutData() {
         return problems.all().stream()
                 .filter(problem -> problem.stage() == Stage.RESOLVED && isAnnounced(problem))
                 .filter(problem -> problem.finding().is(Trait.SERVICE_FAULT))
+                .filter(problem -> Transition.isRunning(problem.finding().subject(), problems.report()))
                 .flatMap(problem -> findDataProblem(problem).stream())
                 .filter(Problem::isPresent)
                 .map(Problem::finding)

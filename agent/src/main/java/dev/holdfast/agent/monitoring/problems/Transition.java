@@ -76,7 +76,7 @@ public record Transition(Problem problem, Finding finding, boolean returned, boo
                 && presence.views().allMatch(swarm -> swarm.quarantine().isEmpty());
     }
 
-    private static boolean isRunning(String name, ClusterReport report) {
+    public static boolean isRunning(String name, ClusterReport report) {
         return report.serviceList().stream()
                 .filter(ServiceList::current)
                 .flatMap(list -> list.services().stream())

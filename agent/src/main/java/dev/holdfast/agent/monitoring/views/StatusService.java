@@ -6,7 +6,6 @@ import dev.holdfast.agent.monitoring.status.format.ReportCodec;
 import dev.holdfast.agent.monitoring.status.host.AgentSnapshot;
 import dev.holdfast.agent.monitoring.status.host.HostReport;
 import dev.holdfast.agent.monitoring.status.triage.StaleNodes;
-import dev.holdfast.agent.runtime.text.JsonCodec;
 import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.config.InstanceConfig;
 import dev.holdfast.swarm.api.Peers;
@@ -118,7 +117,7 @@ public final class StatusService {
             return new PeerReply.NoAnswer("its event loop is not responding");
         }
         HostReport wanted = request.services() ? report.get() : report.get().withoutServiceList();
-        String json = request.brief() ? ReportCodec.writeBrief(wanted) : JsonCodec.write(wanted);
+        String json = ReportCodec.writeForPeer(wanted, request.brief());
         return new PeerReply.Status(new PeerReply.Document(json), Instant.now().getEpochSecond());
     }
 

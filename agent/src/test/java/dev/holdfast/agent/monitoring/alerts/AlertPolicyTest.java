@@ -362,19 +362,6 @@ class AlertPolicyTest {
     }
 
     @Test
-    void closesTheOutageOfAServiceThatStartsWithoutItsDataWithAWarning() {
-        Fault leftBehind = problem(FindingCode.DATA_LEFT_BEHIND, "db");
-        cluster.run(ENOUGH_FOR_ERROR, missingTasks("db"));
-        cluster.run(30, leftBehind, problem(FindingCode.SERVICE_STARTING, "db"));
-        cluster.run(ENOUGH_FOR_ANY_ALERT, leftBehind);
-
-        assertThat(cluster.messages())
-                .extracting(AlertMessage::level)
-                .containsExactly(Event.Level.ERROR, Event.Level.ERROR, Event.Level.WARNING);
-        assertThat(cluster.messages().getLast().resolved()).containsExactly("service-degraded/db");
-    }
-
-    @Test
     void leavesEarlierFailoverOutOfLaterLoss() {
         cluster.run(ENOUGH_FOR_ERROR, NO_MASTER_ERROR);
         cluster.history("b").recordFailover();

@@ -11,6 +11,8 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests that a notification describes the state at the moment that it is sent, in incidents that change faster than
@@ -115,6 +117,20 @@ class CurrentStateTest {
         step("shop_db crashes", () -> database.setCrashing(true), 180);
         assertThat(cluster.messages().getLast().firing()).contains("service-degraded/shop_db");
         finish("without-data");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void saysThatAServiceRunsWithoutItsDataOnlyIfItRuns(boolean runs) {
+        step("cube02 loses power", cube02::losePower, 300);
+        step("a deploy moves shop_db", () -> database.pinnedTo("cube03").moveTo("cube03"), 300);
+        step("shop_db crashes", () -> database.setCrashing(true), 180);
+
+        step("the crashes end", runs ? () -> database.setCrashing(false) : database::scaleToZero, 600);
+
+        assertThat(cluster.transcript().contains("shop_db is running, but not with all of its data"))
+                .isEqualTo(runs);
+        assertThat(cluster.messages().getLast().resolved()).contains("service-degraded/shop_db");
     }
 
     @Test

@@ -155,6 +155,7 @@ public final class ScriptedSwarm {
         private boolean runsBeforeCrash;
         private String error = "task: non-zero exit (1)";
         private boolean lacksReplica;
+        private boolean scaledToZero;
 
         private Service(String name, Node node) {
             this.name = name;
@@ -193,6 +194,11 @@ public final class ScriptedSwarm {
         /** Asks for a second replica, which never gets a task. */
         public void setLacksReplica(boolean on) {
             lacksReplica = on;
+        }
+
+        public void scaleToZero() {
+            scaledToZero = true;
+            setTask(TaskState.SHUTDOWN, TaskState.SHUTDOWN);
         }
 
         /** Makes each start fail, as after a reload of the host's firewall. */
@@ -254,6 +260,9 @@ public final class ScriptedSwarm {
         }
 
         private void schedule() {
+            if (scaledToZero) {
+                return;
+            }
             SwarmTask task = tasks.getLast();
             if (task.nodeId().isEmpty()) {
                 Stream.concat(Stream.of(node), nodes.stream())
@@ -280,7 +289,7 @@ public final class ScriptedSwarm {
             return new SwarmService(
                     name,
                     name,
-                    new SwarmService.Mode.Replicated(countReplicas(name) + (lacksReplica ? 1 : 0)),
+                    new SwarmService.Mode.Replicated(scaledToZero ? 0 : countReplicas(name) + (lacksReplica ? 1 : 0)),
                     labels,
                     List.of(),
                     version,

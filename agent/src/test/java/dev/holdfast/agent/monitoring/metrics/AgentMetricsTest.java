@@ -182,7 +182,7 @@ class AgentMetricsTest {
         HostReport report = HostReport.of(
                 SampleAgentSnapshot.withAllMetrics(), new HostReport.Network(List.of("10.0.0.1"), Map.of()));
         assertThat(JsonCodec.read(JsonCodec.write(report), HostReport.class)).isEqualTo(report);
-        assertThat(ReportCodec.readPeerReport("b", ReportCodec.writeBrief(report))
+        assertThat(ReportCodec.readPeerReport("b", ReportCodec.writeForPeer(report, /* brief= */ true))
                         .vrrp()
                         .instances()
                         .getFirst()

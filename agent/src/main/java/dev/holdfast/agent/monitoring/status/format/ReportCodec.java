@@ -61,16 +61,22 @@ public final class ReportCodec {
         return JsonCodec.read(status.put("node", name), HostReport.class);
     }
 
-    /** Serializes the report without the counters and details of its VRRP instances, for large clusters. */
-    public static String writeBrief(HostReport report) {
-        ObjectNode status = (ObjectNode) JsonCodec.toTree(report);
-        for (JsonNode instance : status.path("instances")) {
-            ((ObjectNode) instance)
-                    .remove(COUNTER_KEYS)
-                    .remove(DETAIL_KEYS)
-                    .removeIf(field -> field.isContainerNode() && field.isEmpty());
+    /**
+     * Serializes the report for another agent, which writes the steps of each remedy by itself.
+     *
+     * @param brief whether to omit the counters and details of the VRRP instances, for large clusters
+     */
+    public static String writeForPeer(HostReport report, boolean brief) {
+        JsonNode status = JsonCodec.toTree(report);
+        status.findParents("remedySteps").forEach(finding -> ((ObjectNode) finding).remove("remedySteps"));
+        if (brief) {
+            for (JsonNode instance : status.path("instances")) {
+                ((ObjectNode) instance)
+                        .remove(COUNTER_KEYS)
+                        .remove(DETAIL_KEYS)
+                        .removeIf(field -> field.isContainerNode() && field.isEmpty());
+            }
         }
-
         return status.toString();
     }
 

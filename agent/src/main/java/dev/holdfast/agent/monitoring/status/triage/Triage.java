@@ -165,6 +165,9 @@ public final class Triage {
             if (finding.code() == FindingCode.INSTANCE_FAULT && isDrained(world)) {
                 return Verdict.INTENDED;
             }
+            if (finding.code() == FindingCode.NO_FAULT_TOLERANCE && finding.isProblem() && isManagerRejoining(world)) {
+                return Verdict.WAITING;
+            }
             if (!finding.is(Trait.SERVICE_FAULT)) {
                 return Verdict.PROBLEM;
             }
@@ -208,6 +211,11 @@ public final class Triage {
     private static boolean concerns(Finding finding, Set<String> hosts) {
         return (finding.is(Trait.ABOUT_NODE) && hosts.contains(finding.subject()))
                 || !Collections.disjoint(finding.failsOn(), hosts);
+    }
+
+    /** Returns whether a manager has returned after a forced recovery, and so is about to rejoin Raft by itself. */
+    private static boolean isManagerRejoining(World world) {
+        return world.nodes().stream().anyMatch(node -> node.isReady() && node.isOutsideRaft());
     }
 
     /** Returns whether this node is drained, which is how an operator keeps tasks and the VIP off a host. */
