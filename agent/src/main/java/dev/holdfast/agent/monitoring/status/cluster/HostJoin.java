@@ -37,7 +37,7 @@ public final class HostJoin {
     private final SwarmSplit split;
 
     /** Compares agents by identity, because two hosts can have the same name, and reports are large. */
-    private final Map<Agent, List<Node>> nodesByAgent = new IdentityHashMap<>();
+    private final IdentityHashMap<Agent, List<Node>> nodesByAgent = new IdentityHashMap<>();
 
     private final List<Node> nodesWithoutAgent = new ArrayList<>();
     private final boolean majorityMissing;
@@ -88,7 +88,7 @@ public final class HostJoin {
 
         List<HostIdentity> nodes =
                 nodesById.values().stream().map(Node::identity).toList();
-        Map<Agent, HostIdentity> identities = new IdentityHashMap<>();
+        IdentityHashMap<Agent, HostIdentity> identities = new IdentityHashMap<>();
         for (Agent agent : agents) {
             identities.put(agent, identityOf(agent));
             nodesByAgent.put(agent, new ArrayList<>());
