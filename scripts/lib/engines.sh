@@ -11,9 +11,10 @@ select_engine() {
   [ -z "$1" ] || engine_root=$(engine_root "$1") || die "could not get the Docker Engine of $1; see the errors above"
 }
 
-# engine_version ROOT: prints the version of the engine in that root directory, or of the installed one.
+# engine_version ROOT: prints the version of $DOCKERD, of the engine in that root directory, or of the installed one.
 engine_version() {
-  ${1:+chroot "$1"} dockerd --version | sed 's/^Docker version \([0-9.]*\).*/\1/'
+  if [ -n "${DOCKERD:-}" ]; then "$DOCKERD" --version; else ${1:+chroot "$1"} dockerd --version; fi \
+    | sed 's/^Docker version \([0-9.]*\).*/\1/'
 }
 
 # Prints the root directory of a Debian release with its Docker Engine, and unpacks it first if necessary.
