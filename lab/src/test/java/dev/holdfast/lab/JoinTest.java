@@ -104,6 +104,47 @@ class JoinTest {
         rival.terminate();
     }
 
+    /** The lab has no Wi-Fi, so the command runs with a /sys that imitates a wireless interface. */
+    @Test
+    void hostOnWifiWaitsLongerThanTheWiredHostThatItJoins(Lab lab) {
+        AgentProcess a = init(lab.host("a"), "", lab);
+        Host b = lab.host("b");
+        String wireless = "mount -t tmpfs tmpfs /sys/class/net && mkdir -p /sys/class/net/eth0/wireless && ";
+        String join = "%s join %s --node b --run-dir run --token-file %s --output %s"
+                .formatted(
+                        AgentProcess.executable(),
+                        Router.VIP,
+                        b.writeSecret("token", a.command("token")),
+                        b.directory().resolve(FILE));
+
+        b.exec("unshare", "--mount", "sh", "-c", wireless + join);
+
+        assertThat(start(b).status().findValuesAsText("downTimerAdvertisements"))
+                .containsExactly("8");
+        assertThat(b.read(FILE)).containsPattern("vip-lifetime = \"?4s");
+    }
+
+    /** Follows the steps in docs/explanation/failover.md. */
+    @Test
+    void switchesToFastTimingWithoutSecondMaster(Lab lab) {
+        AgentProcess a = init(lab.host("a"), "", lab);
+        AgentProcess b = joined(lab.host("b"), Router.VIP, a.command("token"));
+        awaitCluster(a, b);
+        String fast = "\nholdfast.vrrp.instances.VI_1 { version = 3, advert-interval = 150ms, down-timer-adverts = 9 }";
+        String fileOfA = a.host().read(FILE);
+        String fileOfB = b.host().read(FILE);
+
+        b.command("maintenance", "on");
+        a.reload(fileOfA + fast);
+        b.reload(fileOfB + fast);
+        a.awaitVrrpState("VI_1", "MASTER", LIMIT);
+        b.command("maintenance", "off");
+
+        assertAlwaysBackup(b);
+        assertThat(b.status().findValuesAsText("advertisementIntervalMillis")).containsExactly("150");
+        lab.awaitSoleOwner(a.host(), Router.VIP, LIMIT);
+    }
+
     @Test
     void strangerCannotWinAfterInitAndJoin(Lab lab) {
         AgentProcess a = init(lab.host("a"), "", lab);

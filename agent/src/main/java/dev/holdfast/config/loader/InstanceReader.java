@@ -148,8 +148,8 @@ final class InstanceReader {
                 InstanceSpec.builder(name, interfaceName, virtualRouterId).priority(priorityReader.read(section));
         readAddressesAndVersion(section, builder, interfaceName, defaultVersion);
         readElectionSettings(section, builder);
-        readKernelSettings(section, builder);
         readPacketSettings(section, builder);
+        readKernelSettings(section, builder);
         InstanceSpec spec = builder.build();
 
         TrackConfig track = trackerReader.readTrack(section.section("track"));
@@ -219,8 +219,8 @@ final class InstanceReader {
 
     private static void readKernelSettings(HoconSection section, InstanceSpecBuilder builder) {
         InstanceSpec spec = builder.build();
-        Duration automaticLifetime =
-                InstanceSpec.automaticVipLifetime(spec.version(), spec.priority(), spec.advertisementInterval());
+        Duration automaticLifetime = InstanceSpec.automaticVipLifetime(
+                spec.version(), spec.priority(), spec.advertisementInterval(), spec.downTimerAdvertisements());
         builder.vipLifetime(readVipLifetime(section, automaticLifetime))
                 .promoteSecondaries(section.read("promote-secondaries", ValueType.BOOLEAN))
                 .followsInterface(section.read("track-interface", ValueType.BOOLEAN));

@@ -12,9 +12,11 @@ import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.config.InstanceConfig;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.swarm.core.peer.SettingKey;
+import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import dev.holdfast.vrrp.engine.spec.Transport;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -210,6 +212,18 @@ public final class SharedSettings {
             return updated.with(instancePath(instance, "unicast.peers"), peers);
         }
         return updated;
+    }
+
+    /**
+     * Returns a copy in which this host waits longer for an instance's MASTER. The lifetime of the VIPs stays the same,
+     * because the other hosts still take over as soon as before.
+     */
+    public SharedSettings withDownTimer(InstanceSpec instance, int advertisements) {
+        Duration lifetime = instance.vipLifetime();
+        return with(instancePath(instance.name(), "down-timer-adverts"), advertisements)
+                .with(
+                        instancePath(instance.name(), "vip-lifetime"),
+                        lifetime.isZero() ? "off" : lifetime.toSeconds() + "s");
     }
 
     /** Returns the HOCON value of a peer: its address, or an object if it has custom TTL limits. */

@@ -34,6 +34,11 @@ public final class TimerMath {
      * @param intervalNanos the MASTER's advertisement interval
      */
     public static long masterDownNanos(VrrpVersion version, int priority, long intervalNanos) {
-        return 3 * intervalNanos + skewNanos(version, priority, intervalNanos);
+        return masterDownNanos(version, priority, intervalNanos, RouterSettings.DEFAULT_DOWN_TIMER_ADVERTISEMENTS);
+    }
+
+    /** Returns Master_Down_Interval for a router that waits for another number of advertisements than three. */
+    public static long masterDownNanos(VrrpVersion version, int priority, long intervalNanos, int advertisements) {
+        return advertisements * intervalNanos + skewNanos(version, priority, intervalNanos);
     }
 }

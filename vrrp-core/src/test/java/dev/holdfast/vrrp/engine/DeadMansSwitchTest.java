@@ -56,17 +56,20 @@ class DeadMansSwitchTest {
 
     @ParameterizedTest
     @CsvSource({
-        "V2, 100, 1000, 4",
-        "V2, 255, 1000, 4",
-        "V2, 100, 3000, 10",
-        "V3, 100, 500, 3",
-        "V3, 100, 100, 2",
-        "V3, 1, 10, 2",
-        "V3, 100, 40950, 148"
+        "V2, 100, 1000, 3, 4",
+        "V2, 255, 1000, 3, 4",
+        "V2, 100, 3000, 3, 10",
+        "V3, 100, 500, 3, 3",
+        "V3, 100, 100, 3, 2",
+        "V3, 1, 10, 3, 2",
+        "V3, 100, 150, 9, 3",
+        "V2, 100, 1000, 8, 9",
+        "V3, 100, 40950, 3, 148"
     })
     void roundsAutomaticLifetimeUpFromMasterDownInterval(
-            VrrpVersion version, int priority, long intervalMillis, long seconds) {
-        assertThat(InstanceSpec.automaticVipLifetime(version, priority, Duration.ofMillis(intervalMillis)))
+            VrrpVersion version, int priority, long intervalMillis, int advertisements, long seconds) {
+        assertThat(InstanceSpec.automaticVipLifetime(
+                        version, priority, Duration.ofMillis(intervalMillis), advertisements))
                 .isEqualTo(Duration.ofSeconds(seconds));
     }
 

@@ -1,5 +1,6 @@
 package dev.holdfast.agent.cli.doctor;
 
+import dev.holdfast.agent.cli.init.WifiTiming;
 import dev.holdfast.agent.findings.Finding;
 import dev.holdfast.agent.findings.FindingCode;
 import dev.holdfast.vrrp.election.RouterSettings;
@@ -18,8 +19,6 @@ import java.util.function.Function;
 /** The {@link Doctor}'s checks of a VRRP instance's network interface: link, subnet, bridge or bond, and Wi-Fi. */
 final class InterfaceCheck {
     private static final int IPV6_HOST_PREFIX_LENGTH = 128;
-    /** The suggested number of missed advertisements after which a BACKUP on Wi-Fi takes over. */
-    private static final int WIFI_DOWN_TIMER_ADVERTISEMENTS = 8;
 
     private InterfaceCheck() {}
 
@@ -186,12 +185,10 @@ final class InterfaceCheck {
                     .with("instance", spec.name())
                     .with("file", fix.file().toString()));
         }
-        if (spec.transport() instanceof Transport.Multicast
-                && spec.downTimerAdvertisements() <= RouterSettings.DEFAULT_DOWN_TIMER_ADVERTISEMENTS) {
+        if (spec.transport() instanceof Transport.Multicast && !spec.hasExtendedDownTimer()) {
+            int advertisements = WifiTiming.downTimerAdvertisements(spec.advertisementInterval());
             return List.of(Finding.of(FindingCode.WIFI_SETTINGS, spec.interfaceName())
-                    .with(
-                            Finding.COMMANDS,
-                            fix.setKeyCommand(spec.name(), "down-timer-adverts", WIFI_DOWN_TIMER_ADVERTISEMENTS)));
+                    .with(Finding.COMMANDS, fix.setKeyCommand(spec.name(), "down-timer-adverts", advertisements)));
         }
         return List.of();
     }

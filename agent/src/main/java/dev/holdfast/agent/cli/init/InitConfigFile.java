@@ -161,9 +161,9 @@ public record InitConfigFile(
         }
         return """
 
-                    # Wi-Fi loses packets, so a BACKUP waits for 8 missed advertisements instead of 3. Using unicast.peers also helps.
-                    down-timer-adverts = 8
-                """;
+                    # Wi-Fi loses packets, so a BACKUP waits for %d missed advertisements instead of 3. Using unicast.peers also helps.
+                    down-timer-adverts = %1$d
+                """.formatted(WifiTiming.downTimerAdvertisements(settings.interval()));
     }
 
     private static String renderSwarmTracking() {

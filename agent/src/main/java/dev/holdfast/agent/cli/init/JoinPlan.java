@@ -5,6 +5,7 @@ import dev.holdfast.agent.cluster.survey.HostSurvey;
 import dev.holdfast.agent.cluster.survey.InitRefusedException;
 import dev.holdfast.agent.cluster.survey.InitRefusedException.InitRefusal;
 import dev.holdfast.config.HoldfastConfig;
+import dev.holdfast.config.loader.ConfigHostChecks.Host;
 import dev.holdfast.config.loader.SharedSettings;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.peer.net.SocketAddresses;
@@ -67,7 +68,8 @@ public record JoinPlan(MemberList members, List<String> reachableMembers, HostSu
     }
 
     /**
-     * Returns the shared settings with this host's interfaces, priorities and unicast peers filled in.
+     * Returns the shared settings with this host's interfaces, priorities and unicast peers filled in, and with a
+     * longer down timer on Wi-Fi.
      *
      * @param interfaceName the interface that the operator chose, if any
      * @param priority the priority that the operator chose, if any
@@ -87,6 +89,9 @@ public record JoinPlan(MemberList members, List<String> reachableMembers, HostSu
                     .orElseGet(() -> choosePriority(name, reserved));
             adapted = adapted.withInstance(
                     spec.name(), chosenInterface, chosenPriority, ClusterAdvertisements.transport(spec, name, members));
+            if (Host.isWireless(chosenInterface) && !spec.hasExtendedDownTimer()) {
+                adapted = adapted.withDownTimer(spec, WifiTiming.downTimerAdvertisements(spec.advertisementInterval()));
+            }
         }
         return adapted;
     }

@@ -32,12 +32,6 @@ public final class ServiceRouters {
      * failover.
      */
     private static final int MISSED_ADVERTISEMENTS = 15;
-    /**
-     * The kernel removes an address that the MASTER has not renewed for this long. This is the failover timeout rounded
-     * up, so that a hung MASTER loses the VIP at about the time when another host takes it. With the slower timing of a
-     * lossy link, it loses the VIP earlier than that.
-     */
-    private static final Duration ADDRESS_LIFETIME = Duration.ofSeconds(4);
 
     private ServiceRouters() {}
 
@@ -93,15 +87,16 @@ public final class ServiceRouters {
     }
 
     private static InstanceSpec createRouter(InstanceSpec template, IpAddress address, int id) {
-        // A template with a raised down timer indicates a lossy link, such as Wi-Fi, which needs slower timing.
-        boolean lossy = template.downTimerAdvertisements() > RouterSettings.DEFAULT_DOWN_TIMER_ADVERTISEMENTS;
+        // On a lossy link, such as Wi-Fi, the router waits as many seconds as its template.
+        boolean lossy = template.hasExtendedDownTimer();
+        int seconds = Math.clamp(
+                Math.ceilDiv(template.downTimer().toMillis(), 1000), 1, RouterSettings.MAX_DOWN_TIMER_ADVERTISEMENTS);
         return InstanceSpec.builder(NAME_PREFIX + address, template.interfaceName(), id)
                 .version(VrrpVersion.V3)
                 .family(address.family())
                 .priority(Math.min(template.priority(), RouterSettings.OWNER_PRIORITY - 1))
                 .advertisementInterval(lossy ? Duration.ofSeconds(1) : ADVERTISEMENT_INTERVAL)
-                .downTimerAdvertisements(lossy ? template.downTimerAdvertisements() : MISSED_ADVERTISEMENTS)
-                .vipLifetime(ADDRESS_LIFETIME)
+                .downTimerAdvertisements(lossy ? seconds : MISSED_ADVERTISEMENTS)
                 // Avoid needless failovers, because each one resets the open connections.
                 .preempt(false)
                 // Without a subnet prefix, the kernel never picks the address as the source of outgoing connections.

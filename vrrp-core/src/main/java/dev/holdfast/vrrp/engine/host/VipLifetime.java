@@ -1,6 +1,5 @@
 package dev.holdfast.vrrp.engine.host;
 
-import dev.holdfast.vrrp.election.RouterSettings;
 import dev.holdfast.vrrp.election.TimerMath;
 import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 
@@ -56,10 +55,11 @@ final class VipLifetime {
      */
     private static long renewAfterNanos(InstanceSpec spec) {
         long lifetimeNanos = spec.vipLifetime().toNanos();
-        long intervalNanos = spec.advertisementInterval().toNanos();
-        int extraAdvertisements = spec.downTimerAdvertisements() - RouterSettings.DEFAULT_DOWN_TIMER_ADVERTISEMENTS;
-        long masterDownNanos = TimerMath.masterDownNanos(spec.version(), spec.priority(), intervalNanos)
-                + extraAdvertisements * intervalNanos;
+        long masterDownNanos = TimerMath.masterDownNanos(
+                spec.version(),
+                spec.priority(),
+                spec.advertisementInterval().toNanos(),
+                spec.downTimerAdvertisements());
         return Math.clamp(lifetimeNanos - 3 * masterDownNanos, lifetimeNanos / 3, lifetimeNanos * 2 / 3);
     }
 }

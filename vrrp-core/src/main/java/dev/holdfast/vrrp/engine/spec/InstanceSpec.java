@@ -74,6 +74,8 @@ public record InstanceSpec(
         Optional<VirtualMac> virtualMac)
         implements InstanceSpecBuilder.With {
 
+    private static final Duration USUAL_DOWN_TIMER = Duration.ofSeconds(3);
+
     /** The automatic VIP lifetime at the default advertisement interval. */
     private static final long USUAL_VIP_LIFETIME_SECONDS = 4;
 
@@ -82,7 +84,7 @@ public record InstanceSpec(
 
     public InstanceSpec {
         if (vipLifetime.equals(AUTOMATIC_VIP_LIFETIME)) {
-            vipLifetime = automaticVipLifetime(version, priority, advertisementInterval);
+            vipLifetime = automaticVipLifetime(version, priority, advertisementInterval, downTimerAdvertisements);
         }
         addresses = List.copyOf(addresses);
         excludedAddresses = List.copyOf(excludedAddresses);
@@ -91,6 +93,20 @@ public record InstanceSpec(
     /** Returns the virtual router's identity, which is unique on a host and independent of the instance's name. */
     public RouterId id() {
         return new RouterId(interfaceName, family, virtualRouterId, number);
+    }
+
+    /** Returns how long a BACKUP waits for an advertisement, without the skew time. */
+    public Duration downTimer() {
+        return advertisementInterval.multipliedBy(downTimerAdvertisements);
+    }
+
+    /**
+     * Returns whether a BACKUP tolerates both more missed advertisements and a longer silence than by default, as it
+     * must on a lossy link such as Wi-Fi. Many advertisements at a short interval do not qualify.
+     */
+    public boolean hasExtendedDownTimer() {
+        return downTimerAdvertisements > RouterSettings.DEFAULT_DOWN_TIMER_ADVERTISEMENTS
+                && downTimer().compareTo(USUAL_DOWN_TIMER) > 0;
     }
 
     /** Returns the advertised VIPs, followed by the excluded ones. */
@@ -134,8 +150,10 @@ public record InstanceSpec(
      * crashed or hangs then loses its VIPs at about the time that another router takes over. A lifetime below the
      * usual four seconds is extended by one, so that faster advertisements do not require more frequent renewals.
      */
-    public static Duration automaticVipLifetime(VrrpVersion version, int priority, Duration advertisementInterval) {
-        long nanos = TimerMath.masterDownNanos(version, priority, advertisementInterval.toNanos());
+    public static Duration automaticVipLifetime(
+            VrrpVersion version, int priority, Duration advertisementInterval, int downTimerAdvertisements) {
+        long nanos =
+                TimerMath.masterDownNanos(version, priority, advertisementInterval.toNanos(), downTimerAdvertisements);
         long seconds = Math.ceilDiv(nanos, 1_000_000_000L);
         return Duration.ofSeconds(seconds < USUAL_VIP_LIFETIME_SECONDS ? seconds + 1 : seconds);
     }
