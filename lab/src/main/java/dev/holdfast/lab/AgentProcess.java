@@ -210,6 +210,12 @@ public final class AgentProcess implements AutoCloseable {
         return tryCommand(limit, arguments).orThrow().out();
     }
 
+    /** Like {@link #command(String...)}, for a command that prints its report and then fails if it found a problem. */
+    public String report(String... arguments) {
+        Command.Output output = tryCommand(arguments);
+        return (output.out().isBlank() ? output.orThrow() : output).out();
+    }
+
     /** Like {@link #command(String...)}, but returns a failure instead of throwing it. */
     Command.Output tryCommand(String... arguments) {
         return tryCommand(Polling.LIMIT, arguments);

@@ -28,7 +28,7 @@ class LargeSwarmSoakTest {
         List<Host> hosts = List.of(lab.host("a"), lab.host("b"), lab.host("c"));
         MockSwarm swarm = new MockSwarm(hosts, SMALL);
         List<AgentProcess> agents =
-                hosts.stream().map(host -> start(host, swarm, lab)).toList();
+                hosts.stream().map(host -> swarm.startAgent(host, lab)).toList();
         lab.awaitSoleOwner(hosts.getFirst(), AgentCluster.VIP, Polling.LIMIT);
         agents.forEach(agent -> awaitServices(agent, SMALL.services()));
         VipWatch vip = lab.watch(AgentCluster.VIP);
@@ -63,7 +63,7 @@ class LargeSwarmSoakTest {
         // The gateway is the witness for the forced recovery.
         lab.gateway();
         MockSwarm swarm = new MockSwarm(hosts, AT_LIMIT);
-        AgentProcess agent = start(hosts.getFirst(), swarm, lab);
+        AgentProcess agent = swarm.startAgent(hosts.getFirst(), lab);
         awaitServices(agent, AT_LIMIT.services());
         awaitOutput(agent, "service-not-pinned", "status");
         awaitOutput(agent, "customer-1001_database", "whatif", "--lose", "c");
@@ -102,16 +102,5 @@ class LargeSwarmSoakTest {
                                     + list.path("omitted").asInt();
                         },
                         equalTo(count));
-    }
-
-    private static AgentProcess start(Host host, MockSwarm swarm, Lab lab) {
-        String config = """
-                holdfast {
-                  node = %s
-                  vrrp.instances.VI_1 { interface = eth0, virtual-router-id = 51, priority = %d, addresses = ["%s/24"] }
-                  swarm { docker-host = "%s", heal.restart-docker = ["/bin/false"] }
-                }""".formatted(
-                        host.name(), 200 - 10 * lab.hosts().indexOf(host), AgentCluster.VIP, swarm.serve(host, lab));
-        return AgentProcess.start(host, config + AgentCluster.sameSecret(host));
     }
 }

@@ -17,7 +17,7 @@ import java.util.Optional;
  */
 record Options(Suite suite, boolean quick, Optional<Path> json, List<String> only) {
     static final String USAGE = """
-            Usage: ./dev bench vrrp|address|heal [--quick] [--json FILE] [--only BENCHMARK,...]
+            Usage: ./dev bench vrrp|address|heal|scale [--quick] [--json FILE] [--only BENCHMARK,...]
               --quick   Run fewer and shorter trials, for a rough estimate
               --json    Also write all measurements to FILE
               --only    Run only the named benchmarks. For vrrp: %s
@@ -33,7 +33,8 @@ record Options(Suite suite, boolean quick, Optional<Path> json, List<String> onl
         Deque<String> rest = new ArrayDeque<>(arguments);
         Suite suite = Optional.ofNullable(rest.poll())
                 .flatMap(Suite::of)
-                .orElseThrow(() -> new IllegalArgumentException("the first argument must be vrrp, address or heal"));
+                .orElseThrow(
+                        () -> new IllegalArgumentException("the first argument must be vrrp, address, heal or scale"));
         boolean quick = false;
         Optional<Path> json = Optional.empty();
         List<String> only = List.of();

@@ -14,8 +14,9 @@ import java.util.stream.IntStream;
  * @param instances the number of virtual routers, from 1 to 255, whose IDs count up from 1
  * @param clustered whether Holdfast also looks for a Swarm, opens the peer channel and signs its advertisements, as it
  *     does after {@code holdfast init}
+ * @param missed after how many missed advertisements Holdfast takes over; keepalived keeps its default
  */
-record RouterConfig(int version, int intervalMillis, int priority, int instances, boolean clustered) {
+record RouterConfig(int version, int intervalMillis, int priority, int instances, boolean clustered, int missed) {
     /** The VIP of the first virtual router, which is in the subnet of the lab's hosts. */
     static final String VIP = "10.77.0.100";
 
@@ -27,20 +28,25 @@ record RouterConfig(int version, int intervalMillis, int priority, int instances
 
     /** Returns a configuration with a single virtual router. */
     static RouterConfig one(int version, int intervalMillis, int priority) {
-        return new RouterConfig(version, intervalMillis, priority, 1, false);
+        return new RouterConfig(version, intervalMillis, priority, 1, false, 3);
     }
 
     /** Returns a copy with the given number of virtual routers. */
     RouterConfig times(int howMany) {
-        return new RouterConfig(version, intervalMillis, priority, howMany, clustered);
+        return new RouterConfig(version, intervalMillis, priority, howMany, clustered, missed);
     }
 
     RouterConfig withPriority(int other) {
-        return new RouterConfig(version, intervalMillis, other, instances, clustered);
+        return new RouterConfig(version, intervalMillis, other, instances, clustered, missed);
     }
 
     RouterConfig inCluster() {
-        return new RouterConfig(version, intervalMillis, priority, instances, true);
+        return new RouterConfig(version, intervalMillis, priority, instances, true, missed);
+    }
+
+    /** Returns the fast timing that the documentation suggests for physical hosts. */
+    static RouterConfig fast() {
+        return new RouterConfig(3, 150, Pair.LOW, 1, false, 9);
     }
 
     /** Returns the VIP of the n-th virtual router, counting from 1, with its prefix length. */
@@ -57,9 +63,10 @@ record RouterConfig(int version, int intervalMillis, int priority, int instances
                                 virtual-router-id = %d
                                 priority = %d
                                 advert-interval = %dms
+                                down-timer-adverts = %d
                                 addresses = ["%s"]
                               }
-                        """.formatted(n, host.interfaceName(), n, priority, intervalMillis, address(n)))
+                        """.formatted(n, host.interfaceName(), n, priority, intervalMillis, missed, address(n)))
                 .collect(Collectors.joining());
         return """
                 holdfast {

@@ -13,7 +13,9 @@ enum Suite {
     /** Service VIPs, which follow a container by its label in Holdfast, and by a check script in keepalived. */
     ADDRESS,
     /** Quorum recovery, compared with a keepalived notify script that forces a new cluster when it sees no leader. */
-    HEAL;
+    HEAL,
+    /** The cost of an idle agent, its commands and its HTTP endpoints in Swarms of growing size. */
+    SCALE;
 
     /** Returns the suite's name on the command line and in JSON. */
     String key() {
@@ -27,6 +29,7 @@ enum Suite {
                 List.of(
                         new Failover(100, false),
                         new Failover(RouterConfig.DEFAULT_INTERVAL_MILLIS, true),
+                        new FastFailover(),
                         new Handover(),
                         new StartTogether(1),
                         new StartTogether(255),
@@ -46,6 +49,7 @@ enum Suite {
                         new ManagersLost(3, 2),
                         new ShopOutage(ShopEvent.TWO_OFF),
                         new ShopOutage(ShopEvent.PARTITION));
+            case SCALE -> List.of(new Scale(20), new Scale(200), new Scale(2_000));
             case ADDRESS -> List.of(new ServiceAddress(), new AddressEvents());
         };
     }

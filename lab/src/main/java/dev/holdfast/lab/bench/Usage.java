@@ -24,6 +24,11 @@ record Usage(long cpuTicks, long residentBytes) {
                 .reduce(new Usage(0, 0), Usage::plus);
     }
 
+    /** Returns the CPU time of the process alone, in hundredths of a second. */
+    static long ticksOf(long pid) {
+        return ticks(read(pid, "stat"));
+    }
+
     private Usage plus(Usage other) {
         return new Usage(cpuTicks + other.cpuTicks, residentBytes + other.residentBytes);
     }
@@ -52,10 +57,19 @@ record Usage(long cpuTicks, long residentBytes) {
         return Long.parseLong(fields[11]) + Long.parseLong(fields[12]);
     }
 
+    /** Returns the resident memory that the process has written to, which the kernel can neither share nor reclaim. */
+    static long privateBytes(long pid) {
+        return bytesOf("Private_Dirty:", read(pid, "smaps_rollup"));
+    }
+
     /** Returns VmRSS from /proc/PID/status, in bytes. */
     static long residentBytes(String status) {
-        return status.lines()
-                .filter(line -> line.startsWith("VmRSS:"))
+        return bytesOf("VmRSS:", status);
+    }
+
+    private static long bytesOf(String field, String file) {
+        return file.lines()
+                .filter(line -> line.startsWith(field))
                 .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", "")) * 1024)
                 .sum();
     }

@@ -34,7 +34,7 @@ class OptionsTest {
     @CsvSource(
             delimiter = '|',
             value = {
-                "swarm | the first argument must be vrrp, address or heal",
+                "swarm | the first argument must be vrrp, address, heal or scale",
                 "vrrp --fast | unknown option: --fast",
                 "vrrp --json | --json requires a value",
                 "heal --only memory-1 | bench heal has no benchmark 'memory-1'",

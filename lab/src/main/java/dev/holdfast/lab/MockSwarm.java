@@ -24,7 +24,7 @@ import java.util.stream.IntStream;
  * Simulates the Docker API of a Swarm that is too large to run for real. Every host is a manager, and the first one is
  * the leader. The mock changes nothing on request, and only records that it was asked to.
  */
-final class MockSwarm {
+public final class MockSwarm {
     private static final String SETTINGS = """
             {"ID":"cluster","Version":{"Index":10},"Spec":{},"JoinTokens":{"Worker":"none","Manager":"none"}}""";
 
@@ -32,7 +32,7 @@ final class MockSwarm {
             + " It's possible that too few managers are online.";
 
     /** The size of the Swarm. {@code history} is the number of tasks that each replica has, including the running one. */
-    record Size(int services, int replicas, int history) {}
+    public record Size(int services, int replicas, int history) {}
 
     private final List<Host> hosts;
     private final List<String> changes = new CopyOnWriteArrayList<>();
@@ -43,7 +43,7 @@ final class MockSwarm {
     private volatile Size size;
     private volatile int readyHosts;
 
-    MockSwarm(List<Host> hosts, Size size) {
+    public MockSwarm(List<Host> hosts, Size size) {
         this.hosts = hosts;
         this.size = size;
         this.readyHosts = hosts.size();
@@ -63,8 +63,19 @@ final class MockSwarm {
         return changes;
     }
 
+    /** Starts an agent that uses this Swarm. Earlier hosts have higher priorities. */
+    public AgentProcess startAgent(Host host, Lab lab) {
+        String config = """
+                holdfast {
+                  node = %s
+                  vrrp.instances.VI_1 { interface = eth0, virtual-router-id = 51, priority = %d, addresses = ["%s/24"] }
+                  swarm { docker-host = "%s", heal.restart-docker = ["/bin/false"] }
+                }""".formatted(host.name(), 200 - 10 * hosts.indexOf(host), AgentCluster.VIP, serve(host, lab));
+        return AgentProcess.start(host, config + AgentCluster.sameSecret(host));
+    }
+
     /** Serves the host's Docker socket until the lab is closed, and returns the value for {@code docker-host}. */
-    String serve(Host host, Lab lab) {
+    private String serve(Host host, Lab lab) {
         Path socket = host.directory().resolve("mock.sock");
         try {
             ServerSocketChannel server = ServerSocketChannel.open(StandardProtocolFamily.UNIX);
