@@ -6,6 +6,7 @@ import java.io.BufferedReader;
 import java.io.BufferedWriter;
 import java.io.IOException;
 import java.io.Writer;
+import java.net.InetSocketAddress;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
 import java.nio.channels.Channels;
@@ -82,10 +83,26 @@ public final class MockSwarm {
             lab.closeWithLab(server);
             server.bind(UnixDomainSocketAddress.of(socket));
             Thread.ofPlatform().daemon().start(() -> accept(server, host));
+            lab.closeWithLab(host.call(MockSwarm::openGossipPort));
             return "unix://" + socket;
         } catch (IOException e) {
             throw new LabException("cannot listen on " + socket, e);
         }
+    }
+
+    /** Without this port, the agent would report that the overlay networks are broken. */
+    private static ServerSocketChannel openGossipPort() throws IOException {
+        ServerSocketChannel server = ServerSocketChannel.open().bind(new InetSocketAddress(7946));
+        Thread.ofPlatform().daemon().start(() -> {
+            while (server.isOpen()) {
+                try {
+                    server.accept().close();
+                } catch (IOException e) {
+                    // The server was closed, which ends the loop.
+                }
+            }
+        });
+        return server;
     }
 
     private void accept(ServerSocketChannel server, Host host) {

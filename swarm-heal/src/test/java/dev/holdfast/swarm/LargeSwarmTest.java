@@ -25,6 +25,7 @@ import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 import java.util.function.IntFunction;
 import org.junit.jupiter.api.AfterEach;
@@ -178,7 +179,7 @@ class LargeSwarmTest {
         var docker = new DockerServiceGateway(new DockerConnection(
                 URI.create("tcp://127.0.0.1:" + server.getAddress().getPort())));
         fixture.stubs.put("listServices", _ -> docker.listServices());
-        fixture.stubs.put("listTasks", _ -> docker.listTasks());
+        fixture.stubs.put("listTasks", _ -> docker.listTasks(List.of()));
         fixture.stubs.put("listTaskContainers", _ -> docker.listTaskContainers());
         return fixture;
     }

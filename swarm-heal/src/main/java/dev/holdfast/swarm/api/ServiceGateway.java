@@ -62,8 +62,13 @@ public interface ServiceGateway {
     @Mutating
     ApiReply<String> unpin(String serviceId);
 
-    /** Lists all tasks, normally including ended ones, or fails if there are more than Holdfast supports. Requires a leader. */
-    ApiReply<List<SwarmTask>> listTasks();
+    /**
+     * Lists all tasks, normally including ended ones, or fails if there are more than Holdfast supports. Requires a
+     * leader.
+     *
+     * @param services the result of a {@link #listServices} just before, which shows where new tasks can be expected
+     */
+    ApiReply<List<SwarmTask>> listTasks(List<SwarmService> services);
 
     /** Returns false if {@link #listTasks} omits ended tasks because there are too many. */
     boolean listsEndedTasks();

@@ -18,6 +18,7 @@ import dev.holdfast.swarm.docker.DockerJson.RawObject;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
+import java.io.OutputStream;
 import java.math.BigDecimal;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -33,6 +34,8 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.zip.CRC32C;
+import java.util.zip.CheckedInputStream;
 
 /**
  * Typed JSON requests to the Docker HTTP API, with one timeout for all of them. The gateways in this package
@@ -85,6 +88,15 @@ record DockerApi(DockerConnection client, Duration timeout) {
                 }
                 return List.copyOf(elements);
             }
+        });
+    }
+
+    /** Returns the checksum of a response, which shows a change at a fraction of the cost of parsing. */
+    ApiReply<Long> checksum(String path) {
+        return client.send("GET", path, Optional.empty(), timeout, response -> {
+            CheckedInputStream checked = new CheckedInputStream(response, new CRC32C());
+            checked.transferTo(OutputStream.nullOutputStream());
+            return checked.getChecksum().getValue();
         });
     }
 

@@ -249,11 +249,13 @@ final class DockerJson {
 
     /** Converts a docker-java constant to Holdfast's constant of the same name, or else to the fallback. */
     static <E extends Enum<E>> E toEnum(Optional<? extends Enum<?>> constant, E fallback) {
-        String name = name(constant);
-        return EnumSet.allOf(fallback.getDeclaringClass()).stream()
-                .filter(candidate -> candidate.name().equalsIgnoreCase(name))
-                .findFirst()
-                .orElse(fallback);
+        String name = constant.map(Enum::name).orElse("unknown");
+        for (E candidate : EnumSet.allOf(fallback.getDeclaringClass())) {
+            if (candidate.name().equalsIgnoreCase(name)) {
+                return candidate;
+            }
+        }
+        return fallback;
     }
 
     /** Returns Docker's name for an enum constant, or "unknown" if docker-java did not recognize the value. */

@@ -30,11 +30,9 @@ import dev.holdfast.swarm.core.cluster.StandaloneContainer;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
-import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.docker.DockerJson.ServiceModel;
 import dev.holdfast.swarm.docker.DockerJson.TaskModel;
-import dev.holdfast.swarm.docker.DockerTasks.ListedTask;
 import java.net.HttpURLConnection;
 import java.time.Duration;
 import java.time.Instant;
@@ -46,16 +44,12 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.stream.Collectors;
 
 /**
  * Implements {@link ServiceGateway} with the Docker HTTP API. It converts services to Holdfast's model, and
- * leaves tasks to {@link DockerTasks} and pins to {@link DockerPins}.
+ * leaves tasks to {@link TaskLister} and pins to {@link DockerPins}.
  */
 public final class DockerServiceGateway implements ServiceGateway {
-
-    /** A filter that omits ended tasks, of which Docker keeps five for each running task. */
-    private static final String WITHOUT_ENDED_TASKS = filter(Map.of("desired-state", List.of("ready", "running")));
 
     /** The timeout of {@link #keepVolumes}. It is short because the repair of the Swarm waits for these calls. */
     private static final Duration KEEP_VOLUMES_TIMEOUT = Duration.ofSeconds(5);
@@ -66,20 +60,14 @@ public final class DockerServiceGateway implements ServiceGateway {
     private final DockerApi api;
     private final DaemonInspector daemonInspector;
     private final LocalVolumes volumes;
+    private final TaskLister tasks;
     private final DockerClaimants claimants = new DockerClaimants();
-    /** Set once the task history was too large to read. From then on, ended tasks are omitted. */
-    private volatile boolean taskHistoryTooLarge;
-
-    /**
-     * The tasks of the last listing, each mapped to itself. The next listing reuses those that are unchanged, because
-     * several copies of a long task history would fill the heap.
-     */
-    private volatile Map<ListedTask, ListedTask> lastTasks = Map.of();
 
     public DockerServiceGateway(DockerConnection client) {
         this.api = new DockerApi(client, DockerApi.READ_TIMEOUT);
         this.daemonInspector = new DaemonInspector(api);
         this.volumes = new LocalVolumes(api);
+        this.tasks = new TaskLister(api, TaskLister.LONG_HISTORY);
     }
 
     @Override
@@ -95,7 +83,7 @@ public final class DockerServiceGateway implements ServiceGateway {
     }
 
     /** Rejects a list that was abandoned at the limit, because a part of the Swarm must not pass for all of it. */
-    private static <T> ApiReply<T> requireAtMost(int limit, int count, String objects, T list) {
+    static <T> ApiReply<T> requireAtMost(int limit, int count, String objects, T list) {
         return count > limit
                 ? new ApiReply.Failed<>(
                         ConnectionFault.SWARM_TOO_LARGE, "the Swarm has more than " + limit + " " + objects)
@@ -127,18 +115,8 @@ public final class DockerServiceGateway implements ServiceGateway {
     }
 
     @Override
-    public ApiReply<List<SwarmTask>> listTasks() {
-        ApiReply<List<SwarmTask>> tasks = readTasks();
-        boolean tooLarge = tasks instanceof ApiReply.Failed<?> failed && failed.fault() == ConnectionFault.TOO_LARGE;
-        if (tooLarge && !taskHistoryTooLarge) {
-            taskHistoryTooLarge = true;
-            return listTasks();
-        }
-        if (tasks instanceof ApiReply.Failed<?> failed && failed.fault() == ConnectionFault.SWARM_TOO_LARGE) {
-            // The history is not to blame, and is needed again once the Swarm has shrunk.
-            taskHistoryTooLarge = false;
-        }
-        return tasks;
+    public ApiReply<List<SwarmTask>> listTasks(List<SwarmService> services) {
+        return tasks.list(services);
     }
 
     /**
@@ -162,31 +140,7 @@ public final class DockerServiceGateway implements ServiceGateway {
 
     @Override
     public boolean listsEndedTasks() {
-        return !taskHistoryTooLarge;
-    }
-
-    private ApiReply<List<SwarmTask>> readTasks() {
-        String path = taskHistoryTooLarge ? "/tasks" + WITHOUT_ENDED_TASKS : "/tasks";
-        AtomicInteger count = new AtomicInteger();
-        return api.listUntil(
-                        listed -> isCurrent(listed.task()) && count.incrementAndGet() > Workload.MAX_TASKS,
-                        path,
-                        TaskModel.class,
-                        model -> {
-                            ListedTask task = DockerTasks.toListedTask(model);
-                            return lastTasks.getOrDefault(task, task);
-                        })
-                .flatMap(tasks -> requireAtMost(Workload.MAX_TASKS, count.get(), "tasks", tasks))
-                .map(tasks -> {
-                    lastTasks =
-                            tasks.stream().collect(Collectors.toMap(task -> task, task -> task, (first, _) -> first));
-                    return DockerTasks.withOrderedTimestamps(tasks);
-                });
-    }
-
-    /** Returns whether the task passes the filter {@link #WITHOUT_ENDED_TASKS}. */
-    private static boolean isCurrent(SwarmTask task) {
-        return task.desiredState() == TaskState.READY || task.desiredState() == TaskState.RUNNING;
+        return tasks.listsEndedTasks();
     }
 
     @Override

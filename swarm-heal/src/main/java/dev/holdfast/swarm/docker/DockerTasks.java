@@ -51,7 +51,9 @@ final class DockerTasks {
      */
     static List<SwarmTask> withOrderedTimestamps(List<ListedTask> list) {
         List<ListedTask> newestFirst = new ArrayList<>(list);
-        newestFirst.sort(Comparator.comparing(ListedTask::created).reversed());
+        newestFirst.sort(Comparator.comparing(ListedTask::created)
+                .reversed()
+                .thenComparing(listed -> listed.task().id()));
         Map<String, Instant> timestampCapBySlot = new HashMap<>();
         List<SwarmTask> tasks = new ArrayList<>();
         for (ListedTask listed : newestFirst) {

@@ -140,7 +140,7 @@ public record DataWatchdog(
         if (remotePins.isEmpty()) {
             return localSucceeded;
         }
-        if (!(services.listTasks() instanceof ApiReply.Ok<List<SwarmTask>>(var tasks))) {
+        if (!(services.listTasks(allServices) instanceof ApiReply.Ok<List<SwarmTask>>(var tasks))) {
             return false;
         }
         Workload workload = new Workload(allServices, tasks, services.listsEndedTasks());

@@ -265,7 +265,7 @@ public final class Sensors {
     /** Lists the services and their tasks. */
     public static ApiReply<Workload> workload(ServiceGateway docker) {
         return docker.listServices()
-                .flatMap(services ->
-                        docker.listTasks().map(tasks -> new Workload(services, tasks, docker.listsEndedTasks())));
+                .flatMap(services -> docker.listTasks(services)
+                        .map(tasks -> new Workload(services, tasks, docker.listsEndedTasks())));
     }
 }

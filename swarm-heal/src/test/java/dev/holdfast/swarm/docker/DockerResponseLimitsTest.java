@@ -198,7 +198,7 @@ class DockerResponseLimitsTest {
             }
         });
         DockerServiceGateway gateway = new DockerServiceGateway(docker.client());
-        assertThat(gateway.listTasks())
+        assertThat(gateway.listTasks(List.of()))
                 .isInstanceOfSatisfying(
                         ApiReply.Ok.class,
                         ok -> assertThat(ok.value())
@@ -217,7 +217,7 @@ class DockerResponseLimitsTest {
                    "TaskTemplate":{"RestartPolicy":{"MaxAttempts":18446744073709551615},
                     "ContainerSpec":{"Groups":["audio"],"Mounts":[{"Type":"cluster"}]}}}}]""");
         DockerServiceGateway gateway = new DockerServiceGateway(api.client());
-        assertThat(gateway.listTasks().describe()).contains("desiredState=RUNNING, state=UNKNOWN");
+        assertThat(gateway.listTasks(List.of()).describe()).contains("desiredState=RUNNING, state=UNKNOWN");
         assertThat(gateway.listServices().describe()).contains("mode=Job", "protocol=unknown, port=443");
         assertThat(DockerSwarmGateway.listNodes(api).describe()).contains("role=UNKNOWN");
     }

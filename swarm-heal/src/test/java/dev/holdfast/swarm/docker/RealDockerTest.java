@@ -325,7 +325,11 @@ class RealDockerTest {
             assertReadsLocalState(services, dbServiceId);
             assertAdministersSwarm(daemon, client, gateway);
             assertRequeueKeepsRunningTask(daemon, services, dbServiceId);
+            DockerApi api = new DockerApi(client, DockerApi.READ_TIMEOUT);
+            TaskLister partial = new TaskLister(api, /* longHistory= */ 0);
+            assertListsSameTasks(partial, services);
             assertForcedUpdateKeepsLabels(daemon, services, dbServiceId);
+            assertListsSameTasks(partial, services);
         }
     }
 
@@ -444,7 +448,7 @@ class RealDockerTest {
 
     private static void assertReadsServicesAndTasks(DockerServiceGateway services, SwarmSnapshot snapshot) {
         await().atMost(Duration.ofSeconds(60))
-                .untilAsserted(() -> assertThat(services.listTasks().describe())
+                .untilAsserted(() -> assertThat(services.listTasks(List.of()).describe())
                         .containsPattern("state=RUNNING[^]]*onOverlay=true"));
 
         assertThat(services.listServices().describe())
@@ -454,13 +458,26 @@ class RealDockerTest {
                         "localData=true",
                         "sharedData=true");
         ApiReply<Workload> workload = services.listServices()
-                .flatMap(listed -> services.listTasks().map(tasks -> new Workload(listed, tasks, true)));
+                .flatMap(listed -> services.listTasks(listed).map(tasks -> new Workload(listed, tasks, true)));
         assertThat(workload.map(current -> Placements.of(current, snapshot.nodes()))
                         .describe())
                 .contains(
                         "node.platform.os=linux",
                         "memoryBytes=8388608",
                         "nodeIds=[" + snapshot.nodeId().orElseThrow());
+    }
+
+    /** Compares the two listings at a moment when no task is changing. */
+    private static void assertListsSameTasks(TaskLister partial, DockerServiceGateway complete) {
+        await().atMost(Duration.ofSeconds(60)).until(() -> {
+            var before = complete.listTasks(List.of());
+            var listed = complete.listServices().flatMap(partial::list);
+            boolean isUnchanged = before.equals(complete.listTasks(List.of()));
+            if (isUnchanged) {
+                assertThat(listed).isInstanceOf(ApiReply.Ok.class).isEqualTo(before);
+            }
+            return isUnchanged;
+        });
     }
 
     private static void assertReadsLocalState(DockerServiceGateway services, String dbServiceId) {

@@ -27,7 +27,7 @@ public class FakeServiceGateway implements ServiceGateway {
     }
 
     @Override
-    public ApiReply<List<SwarmTask>> listTasks() {
+    public ApiReply<List<SwarmTask>> listTasks(List<SwarmService> listed) {
         return new ApiReply.Ok<>(List.of());
     }
 

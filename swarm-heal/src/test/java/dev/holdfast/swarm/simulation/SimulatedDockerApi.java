@@ -398,7 +398,7 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
     }
 
     @Override
-    public ApiReply<List<SwarmTask>> listTasks() {
+    public ApiReply<List<SwarmTask>> listTasks(List<SwarmService> listed) {
         return callLeader(store -> TaskTimestamps.withOrderedTimestamps(
                 store.tasks().reversed(), RaftStore.Task::created, task -> toSwarmTask(task, store)));
     }

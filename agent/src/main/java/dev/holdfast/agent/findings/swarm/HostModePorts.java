@@ -49,7 +49,7 @@ final class HostModePorts {
      * have their own VIP. Only replicated services are checked, not global services or jobs.
      */
     private static List<String> describeRemotePorts(SwarmSnapshot snapshot, Workload workload) {
-        Set<Integer> localPorts = workload.services().stream()
+        Set<Integer> localPorts = workload.publishingServices().stream()
                 .filter(service -> workload.tasksOf(service).stream()
                         .anyMatch(task -> task.isWanted() && snapshot.isOwnTask(task)))
                 .flatMap(service -> service.ports().stream())
@@ -57,7 +57,7 @@ final class HostModePorts {
                 .map(SwarmService.PublishedPort::port)
                 .collect(Collectors.toSet());
         List<String> descriptions = new ArrayList<>();
-        for (SwarmService service : workload.services()) {
+        for (SwarmService service : workload.publishingServices()) {
             for (SwarmService.PublishedPort port : service.ports()) {
                 if (!port.isHostModeTcp()
                         || localPorts.contains(port.port())

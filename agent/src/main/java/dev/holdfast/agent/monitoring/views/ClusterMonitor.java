@@ -64,10 +64,10 @@ public final class ClusterMonitor {
 
     /** Schedules the poll. */
     public void start(Scheduler scheduler) {
-        scheduler.every(
-                "cluster-monitor",
-                () -> POLL_INTERVAL,
-                () -> statusService.snapshot().ifPresent(this::poll));
+        scheduler.every("cluster-monitor", () -> POLL_INTERVAL, () -> {
+            long began = System.nanoTime();
+            statusService.snapshot().ifPresent(status -> poll(status, began));
+        });
     }
 
     /** Resumes the problems that were open when the agent's previous run ended. */
@@ -76,15 +76,18 @@ public final class ClusterMonitor {
     }
 
     /** Runs one scheduled step. While everything is healthy and stable, the other hosts are polled less often. */
-    private void poll(AgentSnapshot status) {
+    private void poll(AgentSnapshot status, long began) {
         history.recordRepairs(status.healing().map(HealerStatus::round));
-        boolean healthy = status.peers().agents().stream()
-                        .filter(peer -> peer.name().isPresent())
-                        .allMatch(PeersStatus.Peer::isReporting)
+        boolean allReport = status.peers().agents().stream()
+                .filter(peer -> peer.name().isPresent())
+                .allMatch(PeersStatus.Peer::isReporting);
+        boolean idle = allReport
+                && latest.filter(Problems::isStable).isPresent()
+                && alerts.isIdle()
+                && began - polledNanos <= MAX_AGE_WHILE_HEALTHY.toNanos()
                 && HostFindings.of(status).stream().noneMatch(Finding::isError);
-        boolean idle = healthy && latest.filter(Problems::isStable).isPresent() && alerts.isIdle();
-        if (!idle || System.nanoTime() - polledNanos > MAX_AGE_WHILE_HEALTHY.toNanos()) {
-            Optional<ClusterReport> _ = refresh();
+        if (!idle) {
+            ClusterReport _ = track(statusService.collect(status), began);
         }
         latest().ifPresent(alerts::update);
     }
@@ -92,7 +95,7 @@ public final class ClusterMonitor {
     /** Polls all hosts, which may take seconds. Returns empty if this host's event loop does not respond. */
     public Optional<ClusterReport> refresh() {
         long began = System.nanoTime();
-        return statusService.collect().map(report -> track(report, began));
+        return statusService.snapshot().map(status -> track(statusService.collect(status), began));
     }
 
     /** Like {@link #refresh}, but reuses a recent report while neither this host nor a heartbeat shows a change. */

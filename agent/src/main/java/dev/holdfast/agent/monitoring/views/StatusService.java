@@ -70,22 +70,15 @@ public final class StatusService {
         return snapshot().map(this::toReport);
     }
 
-    /** Polls all hosts, which may take seconds. Returns empty if this host's event loop does not respond. */
-    Optional<ClusterReport> collect() {
-        Optional<AgentSnapshot> status = snapshot();
-        if (status.isEmpty()) {
-            return Optional.empty();
-        }
-        HostReport report = toReport(status.get());
+    /** Polls all hosts, which may take seconds. */
+    ClusterReport collect(AgentSnapshot status) {
+        HostReport report = toReport(status);
         ClusterReport.Agent local = ClusterReport.Agent.local(Optional.of(report.withAcceptedProblems()));
         List<ClusterReport.Agent> peers = collector.collect(
-                status.get().instances().size(),
-                report.serviceList(),
-                expectedPeers(status.get()),
-                status.get().plannedWork());
+                status.instances().size(), report.serviceList(), expectedPeers(status), status.plannedWork());
         List<ClusterReport.Agent> agents =
                 Stream.concat(Stream.of(local), peers.stream()).toList();
-        return Optional.of(ClusterReport.of(agents, Instant.now()));
+        return ClusterReport.of(agents, Instant.now());
     }
 
     /**
@@ -112,16 +105,23 @@ public final class StatusService {
 
     /** Handles another agent's status request. */
     public PeerReply handleStatusRequest(PeerRequest.Status request) {
-        Optional<HostReport> report = localReport().map(HostReport::withAcceptedProblems);
+        Optional<HostReport> report = snapshot()
+                .map(status -> request.services()
+                        ? toReport(status)
+                        : HostReport.withoutServices(status, describeNetwork(status)))
+                .map(HostReport::withAcceptedProblems);
         if (report.isEmpty()) {
             return new PeerReply.NoAnswer("its event loop is not responding");
         }
-        HostReport wanted = request.services() ? report.get() : report.get().withoutServiceList();
-        String json = ReportCodec.writeForPeer(wanted, request.brief());
+        String json = ReportCodec.writeForPeer(report.get(), request.brief());
         return new PeerReply.Status(new PeerReply.Document(json), Instant.now().getEpochSecond());
     }
 
     private HostReport toReport(AgentSnapshot status) {
+        return HostReport.of(status, describeNetwork(status));
+    }
+
+    private HostReport.Network describeNetwork(AgentSnapshot status) {
         List<InetAddress> ownAddresses = ownAddresses();
         // Strip the IPv6 scope ID: it names a local interface, which is meaningless on another host.
         List<String> addresses = ownAddresses.stream()
@@ -131,7 +131,7 @@ public final class StatusService {
                 .flatMap(healing -> healing.round().world().docker().snapshot())
                 .flatMap(SwarmSnapshot::nodeIp);
         Map<String, List<String>> interfaces = addressesByInterface(config.get(), ownAddresses, swarmAddress);
-        return HostReport.of(status, new HostReport.Network(addresses, interfaces));
+        return new HostReport.Network(addresses, interfaces);
     }
 
     /** Returns this host's routable addresses, without the VIPs, which move between hosts. */

@@ -71,11 +71,14 @@ final class ClaimPolling {
         boolean recentEvent = hasRecentEvent(world, Query.EventType.SERVICE, FAST_POLL_WINDOW)
                 || hasRecentEvent(world, Query.EventType.NODE, FAST_POLL_WINDOW);
         boolean recentUpdate = hasRecentEvent(world, Query.EventType.SERVICE, MAX_UPDATE_DURATION);
+        if (!recentEvent && !recentUpdate) {
+            return false;
+        }
         // A VIP follows a service that claims it, or that publishes a host-mode port by which hosts are compared.
         return AddressClaims.services(world)
-                .filter(service -> service.addressLabel().isPresent()
-                        || !ServicePorts.comparedInHostMode(service, world).isEmpty())
-                .anyMatch(service -> recentEvent || (service.updating() && recentUpdate));
+                .filter(service -> recentEvent || service.updating())
+                .anyMatch(service -> service.addressLabel().isPresent()
+                        || !ServicePorts.comparedInHostMode(service, world).isEmpty());
     }
 
     /** Returns a message for each peer whose tasks are about to stop, because a worker cannot list tasks itself. */

@@ -54,7 +54,7 @@ final class ServicePorts {
      */
     private static ClientPaths read(World world, Workload workload) {
         List<Integer> compared = chooseComparedPorts(world);
-        List<Integer> mesh = workload.services().stream()
+        List<Integer> mesh = workload.publishingServices().stream()
                 .filter(SwarmService::wantsTasks)
                 .flatMap(service -> service.ports().stream())
                 .filter(port -> port.ingress() && port.protocol().equals("tcp"))
@@ -87,7 +87,8 @@ final class ServicePorts {
      * {@code holdfast.essential=false}, and those that claim a VIP, because a service VIP has its own election.
      */
     private static List<Integer> tcpPorts(World world, BiPredicate<SwarmService, PublishedPort> isIncluded) {
-        return AddressReport.limitPorts(AddressClaims.services(world)
+        return AddressReport.limitPorts(world.workload().stream()
+                .flatMap(workload -> workload.publishingServices().stream())
                 .filter(service -> service.wantsTasks() && service.isEssential() && !claimsAddress(service, world))
                 .flatMap(service -> service.ports().stream().filter(port -> isIncluded.test(service, port)))
                 .filter(port -> port.protocol().equals("tcp"))

@@ -26,6 +26,10 @@ public final class Workload {
     private final Map<String, SwarmService> servicesById = new HashMap<>();
     private final Map<String, SwarmService> servicesByName = new HashMap<>();
     private final Map<String, List<SwarmTask>> tasksByServiceId;
+    private final List<SwarmService> publishingServices;
+    private final List<SwarmTask> tasksWithError;
+    private final Set<String> servicesWithPendingTask;
+    private final boolean usesOverlay;
     private @Nullable Map<String, NodeUsage> usage;
 
     public Workload(List<SwarmService> services, List<SwarmTask> tasks, boolean includesEndedTasks) {
@@ -33,6 +37,18 @@ public final class Workload {
         this.tasks = List.copyOf(tasks);
         this.includesEndedTasks = includesEndedTasks;
         this.tasksByServiceId = tasks.stream().collect(Collectors.groupingBy(SwarmTask::serviceId));
+        this.publishingServices =
+                services.stream().filter(service -> !service.ports().isEmpty()).toList();
+        this.tasksWithError =
+                tasks.stream().filter(task -> task.error().isPresent()).toList();
+        this.servicesWithPendingTask = tasks.stream()
+                .filter(task -> task.state() == TaskState.PENDING)
+                .map(SwarmTask::serviceId)
+                .collect(Collectors.toSet());
+        this.usesOverlay = publishingServices.stream()
+                        .flatMap(service -> service.ports().stream())
+                        .anyMatch(SwarmService.PublishedPort::ingress)
+                || tasks.stream().anyMatch(task -> task.isWanted() && task.onOverlay());
         for (SwarmService service : services) {
             servicesById.put(service.id(), service);
             servicesByName.put(service.name(), service);
@@ -50,6 +66,19 @@ public final class Workload {
     /** Returns whether {@link #tasks} includes ended tasks. It does not if the task history is too large to read. */
     public boolean includesEndedTasks() {
         return includesEndedTasks;
+    }
+
+    /** Returns the services that publish a port. */
+    public List<SwarmService> publishingServices() {
+        return publishingServices;
+    }
+
+    public boolean hasPendingTask(SwarmService service) {
+        return servicesWithPendingTask.contains(service.id());
+    }
+
+    public List<SwarmTask> tasksWithError() {
+        return tasksWithError;
     }
 
     public Optional<SwarmService> findService(String name) {
@@ -83,7 +112,7 @@ public final class Workload {
 
     /** Returns this workload with the given tasks in the state "starting", if they are listed as running. */
     public Workload withStartingTasks(Set<String> taskIds) {
-        if (taskIds.isEmpty()) {
+        if (taskIds.isEmpty() || tasks.stream().noneMatch(task -> task.isRunning() && taskIds.contains(task.id()))) {
             return this;
         }
         List<SwarmTask> corrected = tasks.stream()
@@ -95,10 +124,7 @@ public final class Workload {
 
     /** Returns whether any service uses an overlay network, and so depends on the gossip between the nodes. */
     public boolean usesOverlay() {
-        return services.stream()
-                        .flatMap(service -> service.ports().stream())
-                        .anyMatch(SwarmService.PublishedPort::ingress)
-                || tasks.stream().anyMatch(task -> task.isWanted() && task.onOverlay());
+        return usesOverlay;
     }
 
     @Override

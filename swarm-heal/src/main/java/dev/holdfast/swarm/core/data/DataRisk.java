@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.data;
 
+import dev.holdfast.swarm.core.cluster.Derived;
 import dev.holdfast.swarm.core.cluster.Excerpt;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.plan.Operation;
@@ -20,6 +21,7 @@ import java.util.Set;
  * @param kind whether a pin can protect the service
  */
 public record DataRisk(TaskMap.Service service, List<String> dataHosts, Kind kind) {
+    private static final Derived<TaskMap, List<DataRisk>> ALL = new Derived<>(DataRisk::derive);
 
     /** Whether a pin can protect the service, and if not, why. Holdfast pins only {@link #PINNABLE} services. */
     public enum Kind {
@@ -38,6 +40,10 @@ public record DataRisk(TaskMap.Service service, List<String> dataHosts, Kind kin
 
     /** Returns the risk of every service that Swarm could move away from its data. */
     public static List<DataRisk> findAll(TaskMap taskMap) {
+        return ALL.of(taskMap);
+    }
+
+    private static List<DataRisk> derive(TaskMap taskMap) {
         return taskMap.services().stream()
                 .filter(service -> isAtRisk(service, taskMap))
                 .map(service -> {

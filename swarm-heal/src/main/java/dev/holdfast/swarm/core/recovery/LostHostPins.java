@@ -55,6 +55,11 @@ final class LostHostPins {
         }
         TaskMap taskMap = world.persistentState().taskMap();
         Absences absences = Absences.of(world);
+        if (absences.lost().isEmpty()
+                && absences.returning().isEmpty()
+                && !world.transientState().serviceHomes().isAnyWaiting()) {
+            return List.of();
+        }
         return DataRisk.findAll(taskMap).stream()
                 .filter(risk -> risk.shouldPin(taskMap) && !risk.spec().isPinReleased())
                 .flatMap(risk -> findPin(risk, absences, workload, world).stream())

@@ -57,7 +57,7 @@ final class OldTasksHold {
      */
     private static boolean runsEvictedWriter(SwarmNode node, Workload workload, World world) {
         Instant earliest = world.now().wall().minus(Timing.WRITER_STOP);
-        return workload.tasks().stream()
+        return workload.tasksWithError().stream()
                 .filter(task -> task.isEvicted() && task.isOn(node.id()) && task.hasFailedSince(earliest))
                 .map(SwarmTask::serviceId)
                 .filter(id -> world.runningServicesOn(node).orElse(Set.of()).contains(id))

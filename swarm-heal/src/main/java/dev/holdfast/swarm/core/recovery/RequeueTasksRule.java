@@ -32,16 +32,13 @@ public final class RequeueTasksRule implements Rule {
         }
         List<Plan.Act> actions = new ArrayList<>();
         for (SwarmService service : workload.services()) {
-            List<SwarmTask> tasks = workload.tasksOf(service);
-            // Any change to the service resumes a paused rolling update, which would replace the running tasks too.
-            boolean mayResumeUpdate = service.updating() && tasks.stream().anyMatch(SwarmTask::isRunning);
             if (service.template().constraints().contains(SwarmService.REQUEUE_CONSTRAINT)) {
                 actions.add(new Plan.Act(
                         new Operation.Requeue(service.id(), false),
                         Reason.TASKS_REQUEUED,
                         RequiredPolicy.ANY,
                         service.name()));
-            } else if (!mayResumeUpdate && PendingTasks.isStranded(service, tasks, world)) {
+            } else if (workload.hasPendingTask(service) && needsRequeue(service, workload.tasksOf(service), world)) {
                 actions.add(new Plan.Act(
                         new Operation.Requeue(service.id(), true),
                         Reason.TASK_STUCK_PENDING,
@@ -55,6 +52,12 @@ public final class RequeueTasksRule implements Rule {
                         (Plan.Act act) -> DataSafety.checkAction(act, world).orElse(act) instanceof Plan.Refuse)
                 .thenComparing(act -> act.reason() == Reason.TASKS_REQUEUED));
         return Rule.firstWithinLimit(actions, world);
+    }
+
+    private static boolean needsRequeue(SwarmService service, List<SwarmTask> tasks, World world) {
+        // Any change to the service resumes a paused rolling update, which would replace the running tasks too.
+        boolean mayResumeUpdate = service.updating() && tasks.stream().anyMatch(SwarmTask::isRunning);
+        return !mayResumeUpdate && PendingTasks.isStranded(service, tasks, world);
     }
 
     @Override

@@ -6,9 +6,7 @@ import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.core.world.services.TaskMap;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -25,12 +23,10 @@ public final class Writers {
 
     private final TaskMap taskMap;
     private final Workload workload;
-    private final Map<String, SwarmService> savedById = new HashMap<>();
 
     private Writers(TaskMap taskMap, Workload workload) {
         this.taskMap = taskMap;
         this.workload = workload;
-        taskMap.services().forEach(service -> savedById.put(service.spec().id(), service.spec()));
     }
 
     public static Writers of(World world) {
@@ -82,6 +78,6 @@ public final class Writers {
      * local on the hosts that run it.
      */
     private Optional<SwarmService> findService(String id) {
-        return Optional.ofNullable(savedById.get(id)).or(() -> workload.findServiceById(id));
+        return taskMap.findServiceById(id).or(() -> workload.findServiceById(id));
     }
 }

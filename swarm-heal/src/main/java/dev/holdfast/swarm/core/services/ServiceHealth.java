@@ -3,6 +3,7 @@ package dev.holdfast.swarm.core.services;
 import dev.holdfast.swarm.core.cluster.CheckResult;
 import dev.holdfast.swarm.core.cluster.CheckResult.Kind;
 import dev.holdfast.swarm.core.cluster.CheckResult.State;
+import dev.holdfast.swarm.core.cluster.Derived;
 import dev.holdfast.swarm.core.cluster.Excerpt;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmService;
@@ -43,6 +44,8 @@ public record ServiceHealth(
      */
     private static final Duration GOSSIP_PORT_TIMEOUT = Duration.ofSeconds(30);
 
+    private static final Derived<World, Optional<ServiceHealth>> LATEST = new Derived<>(ServiceHealth::derive);
+
     /** Time after which Docker's failure to list the services is a fault. */
     private static final Duration SERVICE_LIST_TIMEOUT = Duration.ofMinutes(1);
 
@@ -51,6 +54,10 @@ public record ServiceHealth(
      * services, so it has a result only if its own overlay network is dead, or if one of its containers has a duplicate address.
      */
     public static Optional<ServiceHealth> of(World world) {
+        return LATEST.of(world);
+    }
+
+    private static Optional<ServiceHealth> derive(World world) {
         return world.docker().snapshot().flatMap(snapshot -> switch (snapshot.state()) {
             case WORKER -> ofWorker(world, snapshot);
             case HAS_LEADER -> ofManager(world, snapshot);

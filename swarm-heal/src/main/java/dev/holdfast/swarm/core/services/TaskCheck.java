@@ -3,6 +3,7 @@ package dev.holdfast.swarm.core.services;
 import dev.holdfast.swarm.core.cluster.CheckResult;
 import dev.holdfast.swarm.core.cluster.CheckResult.Kind;
 import dev.holdfast.swarm.core.cluster.CheckResult.State;
+import dev.holdfast.swarm.core.cluster.Derived;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
@@ -12,7 +13,10 @@ import dev.holdfast.swarm.core.recovery.PendingTasks;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -29,6 +33,9 @@ public final class TaskCheck {
     /** Older errors are shown with their age in hours. */
     private static final int MAX_AGE_IN_MINUTES = 120;
 
+    private static final Derived<Workload, Map<String, CheckResult>> STEADY =
+            new Derived<>(TaskCheck::checkSteadyServices);
+
     private final SwarmService service;
     private final TaskHistory history;
     private final TaskStates states;
@@ -44,15 +51,44 @@ public final class TaskCheck {
     /** Returns one result for each service that should have tasks, and for each job that fails. */
     public static List<CheckResult> checkAll(World world, SwarmSnapshot snapshot, Workload workload) {
         TaskStates states = TaskStates.of(world, snapshot, workload);
-        return workload.services().stream()
-                // Without the ended tasks, a service that has completed would look like one whose task is missing.
-                .filter(service -> workload.includesEndedTasks()
-                        || !workload.tasksOf(service).isEmpty())
-                .flatMap(service -> checkAwaitedNode(service, workload.tasksOf(service), world)
-                        .or(() -> new TaskCheck(service, workload.tasksOf(service), states)
-                                .result(world.hasLeftoverContainer(service.id())))
-                        .stream())
-                .toList();
+        Map<String, CheckResult> steady = STEADY.of(workload);
+        List<CheckResult> results = new ArrayList<>();
+        for (SwarmService service : workload.services()) {
+            List<SwarmTask> tasks = workload.tasksOf(service);
+            // Without the ended tasks, a service that has completed would look like one whose task is missing.
+            if (tasks.isEmpty() && !workload.includesEndedTasks()) {
+                continue;
+            }
+            CheckResult known = steady.get(service.id());
+            if (known != null && !states.affectsAny(tasks)) {
+                results.add(known);
+            } else {
+                checkAwaitedNode(service, tasks, world)
+                        .or(() ->
+                                new TaskCheck(service, tasks, states).result(world.hasLeftoverContainer(service.id())))
+                        .ifPresent(results::add);
+            }
+        }
+        return results;
+    }
+
+    /**
+     * Returns, by service ID, the results that do not depend on the time: those of the services whose scheduled tasks
+     * all run, and that would be healthy even if every failure in their history were recent.
+     */
+    private static Map<String, CheckResult> checkSteadyServices(Workload workload) {
+        TaskStates beforeAllTasks = new TaskStates(Map.of(), Set.of(), Map.of(), Instant.EPOCH);
+        Map<String, CheckResult> results = new HashMap<>();
+        for (SwarmService service : workload.services()) {
+            List<SwarmTask> tasks = workload.tasksOf(service);
+            if (tasks.stream().allMatch(task -> task.isRunning() || !task.isWanted())) {
+                new TaskCheck(service, tasks, beforeAllTasks)
+                        .result(/* hasLeftover= */ false)
+                        .filter(result -> result.state() == State.GOOD)
+                        .ifPresent(result -> results.put(service.id(), result));
+            }
+        }
+        return results;
     }
 
     /**
@@ -60,8 +96,9 @@ public final class TaskCheck {
      * missing.
      */
     static List<CheckResult> checkFirewallChains(Workload workload, Instant now) {
-        return workload.tasks().stream()
-                .filter(task -> task.lacksFirewallChain() && task.hasFailedSince(now.minus(TaskHistory.FAILURE_WINDOW)))
+        Instant windowStart = now.minus(TaskHistory.FAILURE_WINDOW);
+        return workload.tasksWithError().stream()
+                .filter(task -> task.hasFailedSince(windowStart) && task.lacksFirewallChain())
                 .filter(failed -> !TaskHistory.hasRunSince(
                         failed,
                         workload.tasksOf(failed.serviceId()).stream()

@@ -11,6 +11,7 @@ import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.core.world.services.SlowStarts;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -66,6 +67,14 @@ record TaskStates(
 
     boolean wasStoppedByHealing(SwarmTask task) {
         return stoppedByHealing.contains(task);
+    }
+
+    /** Returns whether one of the tasks is on a lost node, or was stopped by a recovery. */
+    boolean affectsAny(List<SwarmTask> tasks) {
+        if (unreadyNodes.isEmpty() && stoppedByHealing.isEmpty()) {
+            return false;
+        }
+        return tasks.stream().anyMatch(task -> findLostNode(task).isPresent() || wasStoppedByHealing(task));
     }
 
     boolean hasCompleted(SwarmTask task) {

@@ -65,6 +65,15 @@ public record HostReport(
 
     /** Creates this host's report from a snapshot of its agent. */
     public static HostReport of(AgentSnapshot status, Network network) {
+        HostReport report = withoutServices(status, network);
+        return report.with(
+                report.problems,
+                status.healing()
+                        .flatMap(healing -> ServiceList.of(healing.round().world(), report.problems)));
+    }
+
+    /** Like {@link #of}, but without the list of services, which is costly in a large Swarm. */
+    public static HostReport withoutServices(AgentSnapshot status, Network network) {
         List<Finding> problems = HostFindings.of(status);
         return new HostReport(
                 status.node(),
@@ -73,8 +82,7 @@ public record HostReport(
                 new Config(status.configuration().file(), Optional.of(HostCommands.LOCAL)),
                 VrrpReport.of(status),
                 status.healing().map(SwarmReport::of),
-                status.healing()
-                        .flatMap(healing -> ServiceList.of(healing.round().world(), problems)),
+                /* serviceList= */ Optional.empty(),
                 status.peers(),
                 Optional.of(status.alerts()),
                 status.settings(),

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.annotation.JsonEnumDefaultValue;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.holdfast.agent.findings.Definition.Trait;
 import dev.holdfast.agent.findings.Finding;
+import dev.holdfast.swarm.core.cluster.Derived;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
@@ -18,6 +19,7 @@ import dev.holdfast.swarm.core.world.services.TaskMap;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -37,6 +39,13 @@ public record ServiceList(boolean current, List<Service> services, int omitted) 
     static final int MAX_SERVICES = 500;
 
     private static final int MAX_HOSTS = 12;
+
+    private static final Derived<TaskMap, Map<String, Optional<Pinning>>> PINNINGS =
+            new Derived<>(taskMap -> taskMap.services().stream()
+                    .collect(Collectors.toMap(
+                            service -> service.spec().name(),
+                            service -> findPinning(service, taskMap),
+                            (first, _) -> first)));
 
     private static final PinCandidate.Details NO_DETAILS =
             new PinCandidate.Details(Optional.empty(), List.of(), /* startFirst= */ false);
@@ -188,7 +197,7 @@ public record ServiceList(boolean current, List<Service> services, int omitted) 
                 Optional.of(runningOn.size()),
                 desired,
                 hostNames(runningOn.stream(), taskMap),
-                placed.flatMap(service -> findPinning(service, taskMap)),
+                PINNINGS.of(taskMap).getOrDefault(spec.name(), Optional.empty()),
                 dataHosts(spec, taskMap));
     }
 

@@ -66,14 +66,15 @@ public record QueryResults(Map<Query.Key, Timed<?>> byQuery, Map<Query.EventType
         if (previous != null && completed.requestedAt().isBefore(previous.requestedAt())) {
             return this;
         }
-        Timestamp unchangedSince = previous != null && previous.value().equals(completed.value())
-                ? previous.unchangedSince()
-                : completed.receivedAt();
+        // An unchanged result keeps its instance, and with it the facts that have been derived from it.
+        Timed<?> first = previous != null && previous.value().equals(completed.value())
+                ? previous
+                : Timed.at(completed.receivedAt(), completed.value());
         Map<Query.Key, Timed<?>> updated = HashMap.newHashMap(byQuery.size() + 1);
         byQuery.forEach(updated::put);
         updated.put(
                 completed.query().key(),
-                new Timed<>(completed.value(), completed.requestedAt(), completed.receivedAt(), unchangedSince));
+                new Timed<>(first.value(), completed.requestedAt(), completed.receivedAt(), first.unchangedSince()));
         return new QueryResults(Collections.unmodifiableMap(updated), lastEvents);
     }
 }

@@ -116,4 +116,8 @@ public record ServiceHomes(Timestamp listedAt, Map<String, Home> homes) {
         return !taskMap.isPlaced(service)
                 || !taskMap.dataNodesOf(service).current().contains(pin.host());
     }
+
+    public boolean isAnyWaiting() {
+        return homes.values().stream().anyMatch(Home::waiting);
+    }
 }

@@ -2,6 +2,7 @@ package dev.holdfast.swarm.core.world.services;
 
 import dev.holdfast.swarm.core.cluster.Availability;
 import dev.holdfast.swarm.core.cluster.DataLocation;
+import dev.holdfast.swarm.core.cluster.Derived;
 import dev.holdfast.swarm.core.cluster.Placements;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmService;
@@ -53,6 +54,11 @@ public record TaskMap(
         Optional<String> nodeId, Map<String, Node> nodes, List<Service> services, Map<String, DataNodes> dataNodes) {
 
     public static final TaskMap EMPTY = new TaskMap(Optional.empty(), Map.of(), List.of(), Map.of());
+
+    private static final Derived<List<Service>, Map<String, SwarmService>> SPECS_BY_ID =
+            new Derived<>(services -> services.stream()
+                    .map(Service::spec)
+                    .collect(Collectors.toMap(SwarmService::id, spec -> spec, (first, _) -> first)));
 
     /**
      * If the leader has not rescheduled a lost node's service within this time, a new leader would not do so either.
@@ -197,10 +203,7 @@ public record TaskMap(
     }
 
     public Optional<SwarmService> findServiceById(String id) {
-        return services.stream()
-                .map(Service::spec)
-                .filter(spec -> spec.id().equals(id))
-                .findFirst();
+        return Optional.ofNullable(SPECS_BY_ID.of(services).get(id));
     }
 
     public DataNodes dataNodesOf(Service service) {
