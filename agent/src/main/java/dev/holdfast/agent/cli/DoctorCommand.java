@@ -7,12 +7,15 @@ import dev.holdfast.agent.findings.FindingCode;
 import dev.holdfast.agent.monitoring.status.cluster.ClusterReport;
 import dev.holdfast.agent.runtime.ControlException;
 import dev.holdfast.agent.runtime.text.HostCommands;
+import dev.holdfast.agent.runtime.text.Printable;
 import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.keepalived.ConfigLoader;
+import dev.holdfast.swarm.core.cluster.Excerpt;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 import picocli.CommandLine.Model.CommandSpec;
@@ -103,10 +106,17 @@ record DoctorCommand(Output output) implements Subcommand {
                 result.firewallCommands());
     }
 
-    /** Shows progress, because the checks take some seconds. */
-    private void printProgress(String check) {
+    /** Shows each result on a terminal as it arrives. The fixes follow at the end, grouped by root cause. */
+    private void printProgress(Doctor.Progress check) {
         if (output.terminal().isInteractive()) {
-            output.err().println("Checking " + check + "...");
+            List<String> problems = check.findings().stream()
+                    .filter(Finding::isProblem)
+                    .map(Finding::title)
+                    .distinct()
+                    .toList();
+            String result = problems.isEmpty() ? "ok" : Excerpt.join("; ", problems);
+            output.err().println(Printable.line("Checked " + check.subject() + ": " + result));
+            output.err().flush();
         }
     }
 

@@ -23,16 +23,13 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
  * The {@link Doctor}'s check that Docker's socket exists, is accessible, and accepts connections and changes, and
  * that Docker would start again after a restart. It also asks Docker for encrypted overlay networks, which need an additional firewall rule.
- *
- * @param progress receives the name of the check as it starts
  */
-record DockerSocketCheck(HoldfastConfig config, CheckResults results, Consumer<String> progress) {
+record DockerSocketCheck(HoldfastConfig config, CheckResults results) {
     private static final Duration WRITE_CHECK_TIMEOUT = Duration.ofSeconds(5);
 
     /**
@@ -46,7 +43,6 @@ record DockerSocketCheck(HoldfastConfig config, CheckResults results, Consumer<S
             return;
         }
         Path socket = Path.of(config.swarm().dockerHost().getPath());
-        progress.accept("Docker");
         if (isAgentRunning && Files.exists(socket) && !Files.isWritable(socket)) {
             // This user lacks access to the socket, but the running agent may well have it.
             return;

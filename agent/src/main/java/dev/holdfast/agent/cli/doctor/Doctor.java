@@ -26,13 +26,15 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
  * Runs the checks of {@code holdfast doctor}: the configuration file, scripts, capabilities, Docker's socket,
  * network interfaces, other VRRP routers and firewalls. Each problem becomes a {@link Finding} with a command
- * that fixes it. The checks change nothing, but block for a few seconds while they listen for VRRP advertisements.
+ * that fixes it. The checks change nothing, but block while they listen for VRRP advertisements.
  *
  * <p>{@link #examine} creates one instance per run, whose checks all write to the same {@link CheckResults}.
  */
@@ -47,9 +49,11 @@ public final class Doctor {
     private final CheckResults results = new CheckResults();
     private final HostInspector host = new HostInspector(results::skip);
 
-    private final Consumer<String> progress;
+    private final Consumer<Progress> progress;
+    private int finishedChecks;
+    private int finishedFindings;
 
-    private Doctor(HoldfastConfig config, ConfigFix fix, Consumer<String> progress) {
+    private Doctor(HoldfastConfig config, ConfigFix fix, Consumer<Progress> progress) {
         this.config = config;
         this.fix = fix;
         this.progress = progress;
@@ -77,6 +81,9 @@ public final class Doctor {
             firewallCommands = List.copyOf(firewallCommands);
         }
     }
+
+    /** The findings of one group of checks, before they are grouped by their root causes. */
+    public record Progress(String subject, List<Finding> findings) {}
 
     /** Returns the result for a host that has no configuration file. */
     public static Result missingConfigResult(Path file) {
@@ -107,7 +114,7 @@ public final class Doctor {
      * @param hocon whether the file is in Holdfast's own format
      * @param cluster the cluster's status; empty if no agent is running
      * @param agent a client of the local agent, which exchanges test packets with the other hosts
-     * @param progress receives the name of each check as it starts
+     * @param progress receives the result of each group of checks as soon as it is known
      */
     public static Result examine(
             LoadedConfig loaded,
@@ -115,15 +122,23 @@ public final class Doctor {
             boolean hocon,
             Optional<ClusterReport> cluster,
             ControlClient agent,
-            Consumer<String> progress)
+            Consumer<Progress> progress)
             throws InterruptedException {
-        return new Doctor(loaded.config(), new ConfigFix(file, hocon), progress)
-                .runChecks(loaded, file, cluster, agent);
+        try (ExecutorService threads = Executors.newCachedThreadPool()) {
+            AdvertisementScan scan =
+                    new AdvertisementScan(loaded.config().vrrp().specs(), cluster.isPresent(), threads);
+            return new Doctor(loaded.config(), new ConfigFix(file, hocon), progress)
+                    .runChecks(loaded, file, cluster, agent, scan);
+        }
     }
 
-    private Result runChecks(LoadedConfig loaded, Path file, Optional<ClusterReport> cluster, ControlClient agent)
+    private Result runChecks(
+            LoadedConfig loaded,
+            Path file,
+            Optional<ClusterReport> cluster,
+            ControlClient agent,
+            AdvertisementScan scan)
             throws InterruptedException {
-        progress.accept("the configuration " + file);
         checkFilePermissions(file);
 
         checkConfigWarnings(loaded);
@@ -137,17 +152,26 @@ public final class Doctor {
                     .ifPresent(container -> results.addCheck(
                             container.checkAccess(config.node(), config.swarm().enabled())));
         }
-        DockerSocketCheck docker = new DockerSocketCheck(config, results, progress);
+        finish("the configuration " + file);
+        DockerSocketCheck docker = new DockerSocketCheck(config, results);
         docker.run(isAgentRunning, effectivePolicy(cluster));
-        new NetworkChecks(config, fix, host, results, progress).run();
+        finish("Docker");
+        new NetworkChecks(config, fix, host, results).run();
         results.addCheck(HostProxyCheck.run(config));
+        finish("the network interfaces");
         List<String> untestedTraffic;
         if (cluster.isPresent()) {
             untestedTraffic = checkFirewalls(agent);
-            addClusterFindings(cluster.get());
+            finish("traffic to and from the other hosts");
         } else {
             untestedTraffic = List.of("traffic between the hosts (the agent is not running)");
             results.skip("the other hosts (the agent on this host is not running)");
+        }
+        scan.check(fix, results);
+        finish("other VRRP routers");
+        if (cluster.isPresent()) {
+            addClusterFindings(cluster.get());
+            finish("the status of the agents");
         }
         return new Result(
                 results.checkCount(),
@@ -156,6 +180,16 @@ public final class Doctor {
                 Stream.concat(untestedTraffic.stream(), docker.describeEncryptedNetworks().stream())
                         .toList(),
                 untestedTraffic.isEmpty() ? List.of() : FirewallAdvice.commandsToOpenAllPorts(config));
+    }
+
+    /** Passes on the results since the previous call, unless all of those checks were skipped. */
+    private void finish(String subject) {
+        List<Finding> findings = results.findings();
+        if (results.checkCount() > finishedChecks) {
+            progress.accept(new Progress(subject, findings.subList(finishedFindings, findings.size())));
+        }
+        finishedChecks = results.checkCount();
+        finishedFindings = findings.size();
     }
 
     /** Prefers the running agent's policy, because the file does not show one that was set for the whole cluster. */
@@ -174,7 +208,6 @@ public final class Doctor {
     }
 
     private void addClusterFindings(ClusterReport cluster) {
-        progress.accept("the status of the agents");
         // Warnings about this file have already been reported, with more specific fixes.
         boolean sameFile = cluster.configFile().equals(Optional.of(fix.file().toString()));
         results.addCheck(cluster.findings()
@@ -184,7 +217,6 @@ public final class Doctor {
 
     /** Has the agent exchange test packets with the other hosts, and returns the traffic that it could not test. */
     private List<String> checkFirewalls(ControlClient agent) {
-        progress.accept("traffic to and from the other hosts");
         try {
             FirewallProbes.Report report = agent.send("probe", FirewallProbes.Report.class);
             // Each firewall tool runs once, however many packets were lost.
