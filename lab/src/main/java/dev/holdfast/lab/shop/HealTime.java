@@ -11,9 +11,6 @@ import dev.holdfast.lab.LabException;
 import dev.holdfast.lab.Polling;
 import dev.holdfast.lab.Swarm;
 import dev.holdfast.lab.SwarmCluster;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -24,61 +21,54 @@ import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 
 /**
- * Implements {@code ./dev bench heal-time}. Two of three managers in a Swarm with 25 services lose power. Runs
- * alternate between Docker's default Raft snapshot interval and a short one, to compare the outage that clients
- * experience with the amount that a manager writes to its disk.
+ * Implements {@code ./dev bench heal-time}. Two of three managers lose power, in a Swarm with few services and in one
+ * with many. Each run prints the survivor's log, from which the phases of the recovery can be read.
  */
 public final class HealTime {
-    private static final int RUNS = 5;
-    private static final int SERVICES = 25;
-    private static final List<Integer> INTERVALS = List.of(10_000, 10);
+    private static final int RUNS = 3;
+    private static final List<Integer> SIZES = List.of(2, 25);
     private static final Duration LIMIT = Duration.ofMinutes(4);
-    private static final Duration IDLE = Duration.ofSeconds(10);
+
+    /** Long enough for the agents to list the services, as they would have in a cluster that has been running. */
+    private static final Duration SETTLE = Duration.ofSeconds(10);
 
     /**
      * The result of one run.
      *
      * @param lostSeconds the outage of the service that ran on a lost host
      * @param survivorSeconds the outage of the service that ran on the surviving host
-     * @param deployBytes the bytes that the survivor's Docker wrote while the services were deployed
-     * @param idleBytes the bytes that it wrote while it was idle
      */
-    private record Run(long lostSeconds, long survivorSeconds, long deployBytes, long idleBytes) {}
+    private record Run(long lostSeconds, long survivorSeconds) {}
 
     private HealTime() {}
 
-    public static void main(String[] arguments) throws IOException {
-        Map<Integer, List<Run>> runs = new TreeMap<>();
-        for (int i = 0; i < RUNS; i++) {
-            for (int interval : INTERVALS) {
-                try (Lab lab = Lab.create("heal")) {
-                    Run run = measure(lab, interval);
-                    System.out.println("interval " + interval + ": " + run);
-                    runs.computeIfAbsent(interval, _ -> new ArrayList<>()).add(run);
-                }
+    public static void main(String[] arguments) {
+        for (int services : SIZES) {
+            List<Run> runs = new ArrayList<>();
+            for (int i = 0; i < RUNS; i++) {
+                runs.add(measure(services));
+                System.out.println(services + " services: " + runs.getLast());
             }
+            System.out.println(services + " services, medians: "
+                    + new Run(median(runs, Run::lostSeconds), median(runs, Run::survivorSeconds)));
         }
-        runs.forEach((interval, all) -> System.out.println("interval " + interval + ", medians: "
-                + new Run(
-                        median(all, Run::lostSeconds),
-                        median(all, Run::survivorSeconds),
-                        median(all, Run::deployBytes),
-                        median(all, Run::idleBytes))));
     }
 
-    private static Run measure(Lab lab, int interval) throws IOException {
+    private static Run measure(int services) {
+        try (Lab lab = Lab.create("heal")) {
+            return measure(lab, services);
+        }
+    }
+
+    private static Run measure(Lab lab, int services) {
         SwarmCluster cluster = SwarmCluster.start(lab, 3, 0);
         Dockerd survivor = cluster.managers().getFirst();
         // Remove the sample service of SwarmCluster.start, because deploy relies on a Swarm without any tasks.
         survivor.docker("service", "rm", "web");
-        survivor.docker("swarm", "update", "--snapshot-interval=" + interval);
         Machines machines = new Machines(cluster, FailoverTool.HOLDFAST);
         lab.awaitSoleOwner(survivor.host(), AgentCluster.VIP, Polling.LIMIT);
-        long atStart = writtenBytes(survivor);
-        deploy(survivor);
-        long deployed = writtenBytes(survivor);
-        holdsFor("time to pass", IDLE, () -> true);
-        long idleBytes = writtenBytes(survivor) - deployed;
+        deploy(survivor, services);
+        holdsFor("time to pass", SETTLE, () -> true);
 
         Host client = lab.host("client");
         Instant powerLost = Instant.now();
@@ -95,18 +85,20 @@ public final class HealTime {
                     .forEach(port -> backByPort.putIfAbsent(port, Instant.now()));
             return backByPort.size() == 2;
         });
+        machines.agent(survivor).process().lines().stream()
+                .filter(line -> line.at().isAfter(powerLost))
+                .forEach(line -> System.out.printf(
+                        "%6.1f s  %.160s%n", powerLost.until(line.at()).toMillis() / 1e3, line.text()));
         return new Run(
                 powerLost.until(backByPort.get(81)).toSeconds(),
-                stopped.until(backByPort.get(80)).toSeconds(),
-                deployed - atStart,
-                idleBytes);
+                stopped.until(backByPort.get(80)).toSeconds());
     }
 
     /**
      * Starts the service "kept" on the survivor (port 80), "lost" on another host (port 81), and the rest wherever
      * Swarm places them.
      */
-    private static void deploy(Dockerd manager) {
+    private static void deploy(Dockerd manager, int services) {
         Swarm.createWebService(
                 manager,
                 "kept",
@@ -118,11 +110,11 @@ public final class HealTime {
         if (!manager.docker("ps", "--quiet", "--filter=name=lost").isBlank()) {
             throw new LabException("the service 'lost' was placed on the survivor");
         }
-        for (int i = 2; i < SERVICES; i++) {
+        for (int i = 2; i < services; i++) {
             // Pad the spec to the typical size of a service's labels, variables and mounts in public stack files.
             Swarm.createWebService(manager, "app" + i, List.of("--env=SETTINGS=" + "x".repeat(1000)));
         }
-        awaitRunning(manager, SERVICES);
+        awaitRunning(manager, services);
     }
 
     private static void awaitRunning(Dockerd manager, int services) {
@@ -136,13 +128,6 @@ public final class HealTime {
 
     private static boolean answers(Host client, int port) {
         return client.succeeds("curl", "--silent", "--max-time", "1", "http://" + AgentCluster.VIP + ":" + port);
-    }
-
-    private static long writtenBytes(Dockerd engine) throws IOException {
-        return Files.readAllLines(Path.of("/proc/" + engine.pid() + "/io")).stream()
-                .filter(line -> line.startsWith("write_bytes:"))
-                .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", "")))
-                .sum();
     }
 
     private static long median(List<Run> runs, ToLongFunction<Run> field) {

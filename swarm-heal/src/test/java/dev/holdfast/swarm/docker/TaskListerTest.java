@@ -58,7 +58,7 @@ class TaskListerTest {
 
     @AfterEach
     void stop() {
-        docker.close();
+        docker.stop();
     }
 
     @ParameterizedTest
