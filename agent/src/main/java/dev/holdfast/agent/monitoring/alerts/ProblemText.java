@@ -9,14 +9,17 @@ import dev.holdfast.agent.monitoring.problems.Problem;
 import dev.holdfast.agent.monitoring.problems.Problems;
 import dev.holdfast.agent.monitoring.problems.Transition;
 import dev.holdfast.agent.monitoring.status.cluster.ClusterReport;
+import dev.holdfast.agent.monitoring.status.cluster.Host;
 import dev.holdfast.agent.monitoring.status.cluster.Presence;
 import dev.holdfast.agent.monitoring.status.host.ServiceList;
 import dev.holdfast.agent.monitoring.status.host.SwarmReport;
 import dev.holdfast.agent.runtime.text.Printable;
 import dev.holdfast.agent.runtime.text.TextFormat;
+import dev.holdfast.swarm.core.cluster.Excerpt;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /** Writes the part of a notification that announces problems: what has happened, its impact, and what to do. */
 final class ProblemText {
@@ -84,7 +87,7 @@ final class ProblemText {
             draft.addStillOpen();
         }
         unsent.stream()
-                .map(Problem::cause)
+                .map(ProblemText::findSourceOfRemedy)
                 .distinct()
                 .limit(DraftBuilder.MAX_ITEMS)
                 .forEach(draft::addActions);
@@ -97,6 +100,15 @@ final class ProblemText {
     /** Returns whether the failover happened after the problem began. */
     private boolean follows(Failover failover, Problem problem) {
         return report.at().minus(failover.age()).isAfter(problem.since().wall().minus(FAILOVER_SLACK));
+    }
+
+    /** All unreachable hosts share one cause, although they may need different remedies. */
+    private static Finding findSourceOfRemedy(Problem problem) {
+        Finding finding = problem.finding();
+        boolean hasOwnRemedy = !problem.isEffect()
+                && !finding.subject().equals(problem.cause().subject())
+                && !finding.remedy().isEmpty();
+        return hasOwnRemedy ? finding : problem.cause();
     }
 
     /** Says which services have stopped. Without a leader, there are no findings about services. */
@@ -128,9 +140,8 @@ final class ProblemText {
     private void addRecoveryInProgress() {
         Optional<String> forcer = RecoveryOutlook.findHostAboutToForce(report.presence());
         if (forcer.isPresent()) {
-            draft.addLine(
-                    forcer.get() + " checks once more that the other managers are gone before it forces a new cluster,"
-                            + " which restarts Docker and the containers on that host.");
+            draft.addLine(forcer.get() + " forces a new cluster unless its final check finds the other managers."
+                    + " That restarts Docker and the containers on " + forcer.get() + ".");
             return;
         }
         draft.addLines(describe(report.findings()
@@ -151,16 +162,38 @@ final class ProblemText {
             return "Until its agent responds, " + lost.subject() + " may be unable to take over a VIP.";
         }
         String hosts = Presence.names(report.presence().down());
+        if (!report.presence().hasLeader() && report.presence().isMajorityMissing()) {
+            return "The Swarm has no quorum without " + hosts + ".";
+        }
         // If the lost host was the leader, the remaining managers may still be electing a new one.
-        boolean canElectLeader = report.presence().views().anyMatch(SwarmReport::isManager)
-                && !report.presence().isMajorityMissing();
+        boolean canElectLeader = report.presence().views().anyMatch(SwarmReport::isManager);
         if (!report.presence().hasLeader() && !canElectLeader) {
             return "There are fewer hosts to fail over to until " + hosts + " can be reached again.";
         }
         return "Any tasks that ran on " + hosts + " are unavailable until Swarm restarts them."
+                + describeStatefulServices()
                 + (report.has(FindingCode.NO_FAULT_TOLERANCE)
                         ? " The Swarm cannot tolerate another manager failure."
                         : "");
+    }
+
+    /**
+     * Names the stateful services of the lost hosts that have no alert of their own yet, because that may come
+     * too late to prevent a deploy that moves them.
+     */
+    private String describeStatefulServices() {
+        List<String> down = report.presence().down().stream().map(Host::name).toList();
+        Set<String> announced =
+                ServiceList.namesOfFaulty(problems.firing().stream().map(Problem::finding));
+        List<String> names = report.serviceList().stream()
+                .flatMap(list -> list.services().stream())
+                .filter(service -> !service.dataHosts().isEmpty() && !announced.contains(service.name()))
+                .filter(service -> down.containsAll(service.dataHosts()))
+                .map(ServiceList.Service::name)
+                .toList();
+        return names.isEmpty()
+                ? ""
+                : " Do not deploy the services whose data is there: " + Excerpt.join(", ", names) + ".";
     }
 
     /** Returns one line for each finding or, if there are many, a single line with only their titles. */

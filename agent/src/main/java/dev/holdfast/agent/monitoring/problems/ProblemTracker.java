@@ -44,6 +44,9 @@ public final class ProblemTracker {
 
     private Optional<Timestamp> reconnectedAt = Optional.empty();
 
+    /** When this agent last found that it had not been running for a while, for example in a paused virtual machine. */
+    private @Nullable Timestamp resumedAt;
+
     /** Resumes the problems that were firing before a restart, so that they neither start again nor end unnoticed. */
     public void resume(List<Finding> open, Timestamp now) {
         for (Finding finding : open) {
@@ -82,12 +85,22 @@ public final class ProblemTracker {
         if (presence.hasLeader() || report.has(FindingCode.RECOVERY_IN_PROGRESS)) {
             leaderSeenAt = now;
         }
+        if (latest != null && hasMissedLoss(latest.report().presence(), presence)) {
+            resumedAt = now;
+        }
         if (latest != null && latest.report().presence().isMinority()) {
             List<String> lostBefore = latest.report().lost();
             if (presence.reports().map(HostReport::node).anyMatch(lostBefore::contains)) {
                 reconnectedAt = Optional.of(now);
             }
         }
+    }
+
+    /** Returns whether a host that responded in the previous report has been silent for longer than a poll takes. */
+    private static boolean hasMissedLoss(Presence previous, Presence presence) {
+        return previous.reports()
+                .flatMap(host -> presence.findLossOf(host.node()).stream())
+                .anyMatch(lostAt -> lostAt.plus(Delays.SHORT).isBefore(presence.now()));
     }
 
     /** The work on one report. */
@@ -194,13 +207,17 @@ public final class ProblemTracker {
             return lifeCycle != null && lifeCycle.snapshot().isFiring() && !firedBefore.contains(id);
         }
 
-        /** Returns when the host last responded, if the finding is about one that is down. */
+        /**
+         * Returns when the host last responded, if the finding is about one that is down. The time during which this
+         * agent was not listening does not count.
+         */
         private Optional<Timestamp> findLoss(Finding finding) {
             if (finding.code() != FindingCode.HOST_UNREACHABLE) {
                 return Optional.empty();
             }
             return presence.findLossOf(finding.subject())
-                    .map(time -> Timestamp.earlier(now, now.minus(time.until(presence.now()))));
+                    .map(time -> Timestamp.earlier(now, now.minus(time.until(presence.now()))))
+                    .map(time -> resumedAt == null ? time : Timestamp.later(time, resumedAt));
         }
 
         /** Returns how long the problem must last before it fires. */

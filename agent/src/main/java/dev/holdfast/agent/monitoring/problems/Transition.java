@@ -65,9 +65,17 @@ public record Transition(Problem problem, Finding finding, boolean returned, boo
             case NO_MASTER, VIP_NOT_SERVED ->
                 report.findOwner(subject).map(owner -> over.orElseThrow().with("owner", owner));
             case NODE_NOT_REMOVED -> over.filter(_ -> isUnlisted(subject, report));
+            case SERVICE_NOT_PINNED -> over.filter(_ -> isPinned(subject, report));
             case SWARM_DIVERGED -> over.filter(_ -> isMerged(report.presence()));
             default -> Optional.empty();
         };
+    }
+
+    private static boolean isPinned(String name, ClusterReport report) {
+        return report.serviceList().stream()
+                .flatMap(list -> list.services().stream())
+                .anyMatch(service ->
+                        service.name().equals(name) && service.pinning().orElse(null) == ServiceList.Pinning.PINNED);
     }
 
     private static boolean isMerged(Presence presence) {

@@ -299,6 +299,17 @@ class AlertPolicyTest {
     }
 
     @Test
+    void resumedHostDoesNotReportTheOthersAsLost() {
+        cluster.run(90, poweredOff("a"), suspended("c"));
+        // After its pause, c needs a moment to connect again.
+        cluster.run(5, poweredOff("a"), cannotReach("c", "b"));
+
+        assertThat(cluster.recover())
+                .isNotEmpty()
+                .noneMatch(message -> message.text().contains("b is reachable again"));
+    }
+
+    @Test
     void reportsBlockedRepairEvenAsEffectOfHostLoss() {
         cluster.run(ENOUGH_FOR_ERROR, poweredOff("c"));
         cluster.run(

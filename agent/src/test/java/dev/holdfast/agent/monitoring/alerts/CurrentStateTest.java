@@ -134,6 +134,29 @@ class CurrentStateTest {
     }
 
     @Test
+    void namesTheDatabaseOfALostHostBeforeSwarmListsItAsDown() {
+        cluster.swarm().deploy("wiki_db", "cube01").withData();
+        step("the services settle", () -> {}, 600);
+        int before = cluster.messageCount();
+
+        cluster.swarm().setListsServices(false);
+        step("cube01 loses power", cube01::losePower, 25);
+
+        assertThat(cluster.messages().get(before).text())
+                .contains("Do not deploy the services whose data is there: wiki_db");
+    }
+
+    @Test
+    void saysThatAServiceIsNowPinned() {
+        ScriptedSwarm.Service wiki = cluster.swarm().deploy("wiki_db", "cube01").withData();
+        step("the services settle", () -> {}, 600);
+
+        step("the operator pins wiki_db", () -> wiki.pinnedTo("cube01"), 300);
+
+        assertThat(cluster.messages().getLast().title()).isEqualTo("Resolved: wiki_db is now pinned to its host");
+    }
+
+    @Test
     void keepsADivergedSwarmOpenUntilItsSidesAreMerged() throws IOException {
         step("the sides diverge", () -> cube03.setQuarantine(Situation.Kind.DIVERGED, "cube01", "cube02"), 60);
         step("an operator chooses one", () -> cube03.setQuarantine(Situation.Kind.MERGING, "cube01", "cube02"), 150);

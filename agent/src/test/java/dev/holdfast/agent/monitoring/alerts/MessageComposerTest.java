@@ -122,7 +122,7 @@ class MessageComposerTest {
 
         assertThat(message.text()).isEqualTo("""
                 c cannot reach a.
-                There are fewer hosts to fail over to until a can be reached again.
+                The Swarm has no quorum without a.
                 Action: Run sudo holdfast maintenance off on one of the hosts to bring it back into service.
                 Action: Check that a is up and reachable, and that Holdfast is running there.""");
     }

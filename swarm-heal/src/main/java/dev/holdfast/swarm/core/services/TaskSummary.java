@@ -109,7 +109,14 @@ record TaskSummary(
         if (crashLooping && desired == 0) {
             return "the tasks of " + service + " keep failing";
         }
-        return service + " has " + running + "/" + desired + " replicas running"
-                + (crashLooping ? ", and its tasks keep failing" : "");
+        String count = service + " has " + running + "/" + desired + " replicas running";
+        if (!crashLooping) {
+            return count;
+        }
+        // If all tasks are running, the cause may just have been fixed.
+        return count
+                + (running < desired
+                        ? ", and its tasks keep failing"
+                        : ", but its tasks have failed repeatedly in the last minute");
     }
 }

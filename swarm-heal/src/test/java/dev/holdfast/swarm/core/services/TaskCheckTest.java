@@ -143,7 +143,8 @@ class TaskCheckTest {
         addTask(SHUTDOWN, FAILED, secondsAgo(10), "exit 2");
         addTask(RUNNING, RUNNING, secondsAgo(1));
         assertThat(checkWithReplicas(1))
-                .containsExactly("bad: web has 1/1 replicas running, and its tasks keep failing (last error: exit 2)");
+                .containsExactly(
+                        "bad: web has 1/1 replicas running, but its tasks have failed repeatedly in the last minute (last error: exit 2)");
     }
 
     @Test
