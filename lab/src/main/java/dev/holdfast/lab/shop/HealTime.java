@@ -96,25 +96,35 @@ public final class HealTime {
 
     /**
      * Starts the service "kept" on the survivor (port 80), "lost" on another host (port 81), and the rest wherever
-     * Swarm places them.
+     * Swarm places them. Like the services of a stack, they share an overlay network.
      */
     private static void deploy(Dockerd manager, int services) {
-        Swarm.createWebService(
+        Swarm.createNetwork(manager, "stack");
+        create(
                 manager,
                 "kept",
                 List.of("--publish=mode=host,target=80,published=80", "--constraint=node.hostname==m1"));
         awaitRunning(manager, 1);
         // No constraint is needed, because Swarm prefers a node without tasks.
-        Swarm.createWebService(manager, "lost", List.of("--publish=mode=host,target=80,published=81"));
+        create(manager, "lost", List.of("--publish=mode=host,target=80,published=81"));
         awaitRunning(manager, 2);
         if (!manager.docker("ps", "--quiet", "--filter=name=lost").isBlank()) {
             throw new LabException("the service 'lost' was placed on the survivor");
         }
         for (int i = 2; i < services; i++) {
             // Pad the spec to the typical size of a service's labels, variables and mounts in public stack files.
-            Swarm.createWebService(manager, "app" + i, List.of("--env=SETTINGS=" + "x".repeat(1000)));
+            create(manager, "app" + i, List.of("--env=SETTINGS=" + "x".repeat(1000)));
         }
         awaitRunning(manager, services);
+    }
+
+    private static void create(Dockerd manager, String name, List<String> options) {
+        // The lab's kernel may lack ip_vs, which the default endpoint mode needs.
+        Swarm.createWebService(
+                manager,
+                name,
+                Stream.concat(Stream.of("--network=stack", "--endpoint-mode=dnsrr"), options.stream())
+                        .toList());
     }
 
     private static void awaitRunning(Dockerd manager, int services) {

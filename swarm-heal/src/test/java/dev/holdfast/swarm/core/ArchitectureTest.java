@@ -30,7 +30,8 @@ class ArchitectureTest {
 
     private static final List<String> ALLOWED_TYPES = List.of(
             "dev\\.holdfast\\.swarm\\.core\\..*", "org\\.jspecify\\..*",
-            "java\\.(lang|math|time|time\\.temporal)\\.[^.]*", "java\\.util(\\.(function|stream|regex))?\\.[^.]*",
+            "java\\.(lang|lang\\.ref|math|time|time\\.temporal)\\.[^.]*",
+                    "java\\.util(\\.(function|stream|regex))?\\.[^.]*",
             "java\\.net\\.(Inet.*Address|URI)", "\\w+"); // primitives
 
     @Test
