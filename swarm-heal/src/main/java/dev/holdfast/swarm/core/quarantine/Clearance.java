@@ -5,10 +5,16 @@ import dev.holdfast.swarm.core.quarantine.OldManager.Status;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 
-/** Works out which old managers of a fork have nothing to lose, and ends the block once the rest are no quorum. */
-record Clearance(Fork fork, Evidence evidence, Map<Endpoint, PortWatch> ports) {
+/**
+ * Works out which old managers of a fork have nothing to lose, and ends the block once the rest are no quorum.
+ *
+ * @param winners the managers that this side is about to join. They stay blocked even if they lose their leader, since
+ *     Docker would delete their state while this side discards its own
+ */
+record Clearance(Fork fork, Evidence evidence, Map<Endpoint, PortWatch> ports, Set<String> winners) {
 
     /** Returns the updated fork, or empty if this host no longer needs it. */
     Optional<Fork> update() {
@@ -19,7 +25,8 @@ record Clearance(Fork fork, Evidence evidence, Map<Endpoint, PortWatch> ports) {
         boolean hasRival = !evidence.rivalsOf(next).isEmpty();
         boolean isForcer = evidence.own().isFrom(fork.forcerId());
         boolean releasedElsewhere = copies().anyMatch(Fork::released);
-        if (releasedElsewhere || (!hasRival && next.isQuorumRuledOut()) || (isForcer && blocksOwnCluster())) {
+        boolean hasNothingToLose = !hasRival && winners.isEmpty() && next.isQuorumRuledOut();
+        if (releasedElsewhere || hasNothingToLose || (isForcer && blocksOwnCluster())) {
             next = next.release();
         }
         // A survivor cannot know whether the forced recovery took place, so it must not tell others to end the block.
@@ -85,6 +92,9 @@ record Clearance(Fork fork, Evidence evidence, Map<Endpoint, PortWatch> ports) {
                 .anyMatch(copy -> copy.id().equals(manager.id()) && copy.status() == Status.ADMITTED);
         if (manager.status() == Status.ADMITTED || admittedElsewhere) {
             return Status.ADMITTED;
+        }
+        if (winners.contains(manager.id())) {
+            return Status.AHEAD;
         }
         return evidence.findReport(manager)
                 .flatMap(report -> statusFromReport(manager, report))

@@ -106,7 +106,7 @@ public final class QuarantineMachine {
                 decision = Optional.of(offered);
             }
         }
-        Quarantine next = quarantine.withDecision(decision);
+        Quarantine next = quarantine.withDecision(decision.filter(chosen -> !areWinnersMerging(chosen, quarantine)));
         if (!next.isKeptByOperator()) {
             return next;
         }
@@ -120,6 +120,26 @@ public final class QuarantineMachine {
     private boolean isAffectedBy(Decision decision) {
         return (own.isFromAnyOf(decision.leavers()) && !decision.isOutdatedBy(own))
                 || (own.isFromAnyOf(decision.winners()) && decision.isByOperator());
+    }
+
+    /** Returns whether an automatic yield is void, because Docker is merging the winners into this side instead. */
+    private boolean areWinnersMerging(Decision decision, Quarantine quarantine) {
+        if (decision.isByOperator() || evidence.activity() != Activity.IN_SWARM) {
+            return false;
+        }
+        List<ManagerReport> winners = evidence.others().stream()
+                .filter(report -> report.isFromAnyOf(decision.winners()))
+                .toList();
+        boolean isReleased =
+                !quarantine.forks().isEmpty() && quarantine.forks().stream().allMatch(Fork::released);
+        return !winners.isEmpty()
+                && winners.stream()
+                        .allMatch(report -> report.hasDiscardedState()
+                                || (report.epoch() >= own.epoch()
+                                        && report.leaderId()
+                                                .filter(decision.leavers()::contains)
+                                                .isPresent())
+                                || (isReleased && report.isEvictableBy(own)));
     }
 
     private boolean isPending(Decision decision, Quarantine quarantine) {
@@ -165,8 +185,10 @@ public final class QuarantineMachine {
     }
 
     private Quarantine clearManagers(Quarantine quarantine) {
+        Set<String> winners =
+                quarantine.isYielding() ? quarantine.decision().orElseThrow().winners() : Set.of();
         return quarantine.withForks(quarantine.forks().stream()
-                .flatMap(fork -> new Clearance(fork, evidence, ports).update().stream())
+                .flatMap(fork -> new Clearance(fork, evidence, ports, winners).update().stream())
                 .toList());
     }
 

@@ -44,6 +44,7 @@ final class QuarantineFixture {
         Optional<LogPosition> logEnd = Optional.of(LOG_END);
         long epoch;
         boolean discarded;
+        boolean keepsNode;
         Quarantine stored = Quarantine.NONE;
 
         Report(String id, String members) {
@@ -70,7 +71,7 @@ final class QuarantineFixture {
                     .toList();
             return new ManagerReport(
                     "host" + id,
-                    Optional.of(id).filter(_ -> !discarded),
+                    Optional.of(id).filter(_ -> !discarded || keepsNode),
                     Set.of(endpoint(id).host()),
                     discarded,
                     epoch,

@@ -228,6 +228,52 @@ class QuarantineMachineTest {
         assertThat(host.run(1).outcome()).isEqualTo("diverged");
     }
 
+    /** A leader that resumes after a pause steps down a moment later, and its log has not grown. */
+    @Test
+    void keepsBlockingWinnersThatLoseTheirLeader() {
+        Report resumed = reportOldLeader();
+        resumed.logEnd = Optional.of(LOG_END);
+        host.report("3", "123");
+        assertThat(host.run(1).outcome()).isEqualTo("yields");
+
+        resumed.leader = Optional.empty();
+        resumed.stored = host.quarantine().withDecision(Optional.empty());
+        assertThat(host.run(60).outcome()).isEqualTo("yields");
+        assertThat(host.blocked()).isEqualTo("23");
+        assertThat(host.run(600).outcome()).as("once the decision has expired").isEqualTo("releases");
+    }
+
+    @Test
+    void doesNotYieldAfterAnotherManagerHasLetWinnersIn() {
+        QuarantineFixture forcer = forced("345", "2");
+        forcer.own.members = "12";
+        forcer.own.reachable = "12";
+        QuarantineFixture follower = new QuarantineFixture(new Report("2", "12").ledBy("1", "12"), Quarantine.NONE);
+        follower.others.add(forcer.run(1).own);
+        follower.run(1);
+        follower.state = QuarantineState.of(follower.quarantine().withCanceled(1));
+        follower.others.add(forcer.report("3", "12345").ledBy("3", "345"));
+        assertThat(forcer.run(1).outcome()).isEqualTo("yields");
+
+        assertThat(follower.run(1).quarantine().isYielding()).isFalse();
+        forcer.others.add(follower.own);
+        assertThat(forcer.run(2).quarantine().isYielding()).isFalse();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void cancelsYieldWhenDockerHasMergedWinners(boolean isManagerAgain) {
+        Report winner = reportOldLeader();
+        assertThat(host.run(1).outcome()).isEqualTo("yields");
+
+        winner.members = isManagerAgain ? "12" : "";
+        winner.leader = Optional.of("1").filter(_ -> isManagerAgain);
+        winner.discarded = !isManagerAgain;
+        winner.keepsNode = true;
+        winner.epoch = 1;
+        assertThat(host.run(1).quarantine().isYielding()).isFalse();
+    }
+
     @Test
     void blocksUntilItHasLeftAndRemembersWhomToJoin() {
         reportOldLeader();
