@@ -27,12 +27,10 @@ record Scale(int services) implements Benchmark {
             "status --json",
             "status b",
             "history",
-            "whatif",
+            "whatif --lose b",
             "whatif --lose b,c",
             "pin",
             "get",
-            "address list",
-            "token",
             "doctor");
 
     private static final List<String> PATHS =
