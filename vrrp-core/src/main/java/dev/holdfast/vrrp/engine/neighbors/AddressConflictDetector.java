@@ -63,7 +63,9 @@ final class AddressConflictDetector {
     @Nullable
     VipConflict claimed(long now, IpAddress address, long mac, String macText, long intervalNanos) {
         Claims known = claims.get(address);
-        if (known == null || now - known.lastNanos > QUIET_NANOS) {
+        // A host that has ignored a probe had stepped down, so its next claim belongs to another election.
+        if (known == null
+                || now - known.lastNanos > (known.conflict == null ? PROBE_NANOS + ANSWER_NANOS : QUIET_NANOS)) {
             claims.put(address, new Claims(now, mac));
             return null;
         }

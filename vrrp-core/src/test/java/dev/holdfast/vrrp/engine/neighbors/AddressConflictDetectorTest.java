@@ -26,6 +26,14 @@ class AddressConflictDetectorTest {
     }
 
     @Test
+    void ignoresRepeatedBriefOverlaps() {
+        for (int second = 1; second < 60; second += 7) {
+            assertThat(claim(second, 7)).isFalse();
+            assertThat(claim(second + 0.9, 7)).isFalse();
+        }
+    }
+
+    @Test
     void reportsConflictOnceAfterThreeAdvertisements() {
         claim(1.0, 7);
         assertThat(claim(4.1, 7)).isTrue();
