@@ -43,8 +43,10 @@ services:
       # Lets Holdfast check daemon.json, so that it does not restart a Docker daemon that would fail to start.
       - /etc/docker:/etc/docker:ro
       # Lets Holdfast check the Raft log, the node's key and the free space before a forced recovery, and preserve the
-      # node's --listen-addr and --data-path-addr. If Docker uses a different data-root, change both paths.
+      # node's --listen-addr and --data-path-addr. If Docker uses a different data-root, change these paths and the next.
       - /var/lib/docker/swarm:/var/lib/docker/swarm:ro
+      # Lets Holdfast notice a volume that has been replaced by an empty one, or that a service does not write to.
+      - /var/lib/docker/volumes:/var/lib/docker/volumes:ro
       # The host's CA certificates, for an alert URL that uses a private CA, and the host's time zone.
       - /etc/ssl/certs:/etc/ssl/certs:ro
       - /etc/localtime:/etc/localtime:ro

@@ -1,6 +1,8 @@
 package dev.holdfast.agent;
 
 import dev.holdfast.agent.api.commands.ControlCommands;
+import dev.holdfast.agent.api.commands.RemoteMaintenance;
+import dev.holdfast.agent.api.commands.TargetedHandover;
 import dev.holdfast.agent.api.control.ControlServer;
 import dev.holdfast.agent.api.control.StateFile;
 import dev.holdfast.agent.api.http.HttpPages;
@@ -63,6 +65,7 @@ final class Components {
     final HistoryRecorder history;
     final Alerts alerts;
     final Maintenance maintenance;
+    final RemoteMaintenance remoteMaintenance;
     final ClusterSettings settings;
     final StatusService status;
     final ClusterMonitor monitor;
@@ -119,6 +122,15 @@ final class Components {
         history = new HistoryRecorder(stateDir, () -> config.get().node(), peers.peers(), scheduler);
         alerts = new Alerts(history, () -> config.get().http().listen(), scheduler);
         maintenance = new Maintenance(stateDir, vrrp, engine, peers, swarm, history::recordMaintenance);
+        remoteMaintenance = new RemoteMaintenance(
+                () -> config.get().node(),
+                vrrp::authority,
+                agent -> reconciler
+                        .world()
+                        .filter(world -> world.isManagerAgent(agent))
+                        .isPresent(),
+                peers::ask,
+                maintenance::set);
         settings = new ClusterSettings(config.get(), membership, peers, effective -> {
             alerts.apply(effective.alerts());
             swarm.apply(effective.swarm());
@@ -160,6 +172,10 @@ final class Components {
         peers.onRequest(PeerRequest.Status.class, status::handleStatusRequest);
         peers.onRequest(PeerRequest.Notes.class, history::handleSync);
         peers.onRequest(PeerRequest.Probe.class, firewallProbes::answer);
+        peers.onRequest(PeerRequest.StepForward.class, request -> TargetedHandover.stepForward(request, trackers));
+        peers.onRequest(PeerRequest.HandOver.class, request -> TargetedHandover.handOver(request, engine));
+        peers.onRequestFrom(PeerRequest.Maintain.class, remoteMaintenance::obey);
+        peers.onRequest(PeerRequest.Confirm.class, remoteMaintenance::confirm);
 
         Scheduler.Job refresh = scheduler.every("cluster-settings", () -> Scheduler.UNTIL_WOKEN, settings::refresh);
         membership.onChange(change -> {
@@ -182,6 +198,7 @@ final class Components {
                 alerts,
                 settings,
                 maintenance,
+                remoteMaintenance,
                 reload);
     }
 }

@@ -25,6 +25,7 @@ record AlertsTestCommand(Output output) implements Subcommand {
                 .paragraph("Sends a notification from this host to each configured receiver, and warns about other"
                         + " hosts that cannot send notifications.")
                 .toSpec()
+                .addOption(CommonOptions.jsonOption())
                 .addOption(CommonOptions.runDirOption());
     }
 
@@ -37,6 +38,10 @@ record AlertsTestCommand(Output output) implements Subcommand {
         if (results.isEmpty()) {
             return output.reportFailure(
                     "no alert receiver is configured. To set one for all hosts, run: sudo holdfast set alerts URL");
+        }
+        if (parsed.hasMatchedOption("--json")) {
+            output.printJson(new Alerts.TestResults(results));
+            return results.stream().allMatch(result -> result.failure().isEmpty()) ? ExitCode.DONE : ExitCode.FAILED;
         }
         ExitCode exitCode = ExitCode.DONE;
         for (Alerts.TestResult result : results) {

@@ -15,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
 import picocli.CommandLine.ParameterException;
@@ -29,6 +30,22 @@ import picocli.CommandLine.ParseResult;
  */
 record CheckCommand(Output output) implements Subcommand {
     private static final String STRICT = "--strict";
+
+    /** The result for {@code --json}. The file is valid if the command exits with status 0. */
+    private record Result(String file, boolean valid, List<String> errors, List<String> warnings) {
+        static Result of(
+                Path file, ExitCode code, List<String> faults, List<ConfigWarning> warnings, List<Finding> risks) {
+            Stream<String> errors =
+                    warnings.stream().filter(ConfigWarning::isError).map(ConfigWarning::message);
+            Stream<String> others =
+                    warnings.stream().filter(warning -> !warning.isError()).map(ConfigWarning::message);
+            return new Result(
+                    file.toString(),
+                    code == ExitCode.DONE,
+                    Stream.concat(faults.stream(), errors).toList(),
+                    Stream.concat(others, risks.stream().map(Finding::text)).toList());
+        }
+    }
 
     @Override
     public CommandSpec spec() {
@@ -55,6 +72,7 @@ record CheckCommand(Output output) implements Subcommand {
                         STRICT,
                         "Check whether the agent would start on this host: fail if a key file is unreadable, but"
                                 + " not for script errors or missing systemd credentials"))
+                .addOption(CommonOptions.jsonOption())
                 .addOption(CommonOptions.runDirOption());
     }
 
@@ -66,28 +84,44 @@ record CheckCommand(Output output) implements Subcommand {
                     parsed.commandSpec().commandLine(),
                     "specify the file either as an argument or with an option, not both");
         }
-        LoadedConfig loaded = parsed.hasMatchedPositional(0)
-                ? ConfigLoader.loadForCheck(file)
-                : ConfigFileOptions.loadForCheck(parsed);
+        boolean json = parsed.hasMatchedOption("--json");
+        LoadedConfig loaded;
+        try {
+            loaded = parsed.hasMatchedPositional(0)
+                    ? ConfigLoader.loadForCheck(file)
+                    : ConfigFileOptions.loadForCheck(parsed);
+        } catch (ConfigException e) {
+            if (!json) {
+                throw e;
+            }
+            output.printJson(Result.of(file, ExitCode.CONFIGURATION, e.messages(), e.warnings(), List.of()));
+            return ExitCode.CONFIGURATION;
+        }
         boolean strict = parsed.hasMatchedOption(STRICT);
         List<ConfigWarning> warnings = loaded.warningsOnThisHost().stream()
                 .filter(warning -> !(strict && isMissingCredential(warning)))
                 .toList();
-        output.printWarnings(warnings);
-        if (strict && warnings.stream().anyMatch(CheckCommand::isMissingKey)) {
-            output.err().println(file + ": the agent would not start, because a key file cannot be read");
-            return ExitCode.CONFIGURATION;
-        }
+        boolean lacksKey = strict && warnings.stream().anyMatch(CheckCommand::isMissingKey);
         int scriptErrors =
                 (int) warnings.stream().filter(ConfigWarning::isError).count();
-        if (scriptErrors > 0) {
-            output.err().println(file + ": " + pluralize(scriptErrors, "error") + " in its scripts");
-            return strict ? ExitCode.DONE : ExitCode.CONFIGURATION;
+        ExitCode code = lacksKey || (scriptErrors > 0 && !strict) ? ExitCode.CONFIGURATION : ExitCode.DONE;
+        List<Finding> risks =
+                lacksKey || scriptErrors > 0 ? List.of() : findRedundancyRisks(CommonOptions.runDir(parsed), file);
+        if (json) {
+            output.printJson(Result.of(file, code, List.of(), warnings, risks));
+            return code;
         }
-        List<Finding> risks = findRedundancyRisks(CommonOptions.runDir(parsed), file);
-        risks.forEach(risk -> output.err().println("warning: " + risk.text()));
-        printSummary(file, loaded, warnings, risks);
-        return ExitCode.DONE;
+
+        output.printWarnings(warnings);
+        if (lacksKey) {
+            output.err().println(file + ": the agent would not start, because a key file cannot be read");
+        } else if (scriptErrors > 0) {
+            output.err().println(file + ": " + pluralize(scriptErrors, "error") + " in its scripts");
+        } else {
+            risks.forEach(risk -> output.err().println("warning: " + risk.text()));
+            printSummary(file, loaded, warnings, risks);
+        }
+        return code;
     }
 
     private void printSummary(Path file, LoadedConfig loaded, List<ConfigWarning> warnings, List<Finding> risks) {

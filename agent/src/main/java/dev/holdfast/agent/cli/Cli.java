@@ -9,7 +9,9 @@ import dev.holdfast.agent.runtime.log.LogSetup;
 import dev.holdfast.agent.runtime.text.Printable;
 import dev.holdfast.config.report.ConfigException;
 import dev.holdfast.config.report.Suggestions;
+import java.io.IOException;
 import java.io.PrintWriter;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -98,7 +100,7 @@ public final class Cli {
         commands.put("alerts test", new AlertsTestCommand(output));
         commands.put("heal now", new HealNowCommand(output));
         commands.put("heal keep", new HealKeepCommand(output));
-        commands.put("completion bash", new CompletionCommand(output, this::buildRootSpec));
+        commands.put("completion bash", new CompletionCommand(output));
     }
 
     /**
@@ -111,8 +113,29 @@ public final class Cli {
         if (LogSetup.isStderrJournal(System.getenv())) {
             errors = withJournalPriorities(errors);
         }
-        return new Cli(
-                runner, new Output(out, Output.adaptingCommands(errors), Terminal.ofThisProcess(System.getenv())));
+        Terminal terminal = Terminal.ofThisProcess(System.getenv());
+        if (terminal.hasColors() && isStderrSameAsStdout()) {
+            errors = withColors(err);
+        }
+        return new Cli(runner, new Output(out, Output.adaptingCommands(errors), terminal));
+    }
+
+    private static boolean isStderrSameAsStdout() {
+        try {
+            return Files.isSameFile(Path.of("/proc/self/fd/1"), Path.of("/proc/self/fd/2"));
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    /** Returns a writer that filters control characters like {@link Printable#writer}, and then paints each message. */
+    static PrintWriter withColors(PrintWriter err) {
+        return new PrintWriter(Printable.writer(err)) {
+            @Override
+            public void println(String line) {
+                err.println(Terminal.Colors.paintMessage(Printable.lines(line)));
+            }
+        };
     }
 
     /**
@@ -131,6 +154,11 @@ public final class Cli {
     /** Runs the command. Never throws for a user's mistake. */
     public ExitCode run(String... args) {
         try {
+            if (args.length > 0 && args[0].equals(Completion.COMMAND)) {
+                Completion.suggest(buildRootSpec(), List.of(args).subList(1, args.length))
+                        .forEach(output.out()::println);
+                return ExitCode.DONE;
+            }
             List<String> words = joinLists(expandShortcuts(List.of(args)));
             CommandLine root = new CommandLine(buildRootSpec());
             requireCommand(root, words);
@@ -234,7 +262,11 @@ public final class Cli {
         }
         return switch (name) {
             case "version" -> {
-                output.out().println("holdfast " + HoldfastVersion.current());
+                if (parsed.hasMatchedOption("--json")) {
+                    output.printJson(Map.of("version", HoldfastVersion.current()));
+                } else {
+                    output.out().println("holdfast " + HoldfastVersion.current());
+                }
                 yield ExitCode.DONE;
             }
             case "help" -> {
@@ -269,7 +301,8 @@ public final class Cli {
                         .paragraph("To show the help of one command, add its name, as in 'holdfast help status'.")
                         .toSpec());
         root.addSubcommand(
-                "version", CommandHelp.of("version", "Show the version").toSpec());
+                "version",
+                CommandHelp.of("version", "Show the version").toSpec().addOption(CommonOptions.jsonOption()));
         root.usageMessage()
                 .commandListHeading("")
                 .footerHeading("%n")
@@ -287,7 +320,7 @@ public final class Cli {
         String summary = switch (name) {
             case "address" -> "Manage service VIPs";
             case "alerts" -> "Test alert delivery";
-            case "maintenance" -> "Turn maintenance mode on or off for this host";
+            case "maintenance" -> "Turn maintenance mode on or off";
             case "heal" -> "Recover the Swarm from a quorum loss or a split-brain";
             case "completion" -> "Generate a shell completion script";
             default -> throw new IllegalArgumentException("unknown command group " + name);

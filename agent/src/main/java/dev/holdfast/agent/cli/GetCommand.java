@@ -8,6 +8,7 @@ import dev.holdfast.config.loader.EffectiveSettings;
 import dev.holdfast.swarm.core.peer.SettingKey;
 import java.net.URI;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import picocli.CommandLine.Model.CommandSpec;
@@ -29,6 +30,7 @@ record GetCommand(Output output) implements Subcommand {
                 .toSpec()
                 .addPositional(CommonOptions.argument(
                         "KEY", "0..1", "Setting to print: 'policy', 'witnesses' or 'alerts' (default: all)"))
+                .addOption(CommonOptions.jsonOption())
                 .addOption(CommonOptions.runDirOption());
     }
 
@@ -38,26 +40,38 @@ record GetCommand(Output output) implements Subcommand {
                 parsed.hasMatchedPositional(0) ? Optional.of(SetCommand.parseKey(parsed)) : Optional.empty();
         Stream<SettingStatus> settings =
                 Stream.of(new ControlClient(CommonOptions.runDir(parsed)).send("get", SettingStatus[].class));
-        if (requestedKey.isPresent()) {
+        if (parsed.hasMatchedOption("--json")) {
+            output.printJson(Map.of(
+                    "settings",
+                    settings.filter(setting -> setting.key() == requestedKey.orElse(setting.key()))
+                            .map(setting -> requestedKey.isPresent() ? setting : shortened(setting))
+                            .toList()));
+        } else if (requestedKey.isPresent()) {
             settings.filter(setting -> setting.key() == requestedKey.get())
                     .forEach(setting -> output.printText(setting.value() + "\n"));
         } else {
-            output.printText(TextFormat.table(List.of("KEY", "VALUE", "SOURCE"), settings.map(GetCommand::toRow)));
+            output.printText(TextFormat.table(
+                    List.of("KEY", "VALUE", "SOURCE"),
+                    settings.map(GetCommand::shortened).map(GetCommand::toRow)));
         }
         return ExitCode.DONE;
     }
 
-    private static List<String> toRow(SettingStatus setting) {
+    private static SettingStatus shortened(SettingStatus setting) {
         String value = setting.value();
         if (setting.key() == SettingKey.ALERTS) {
             value = EffectiveSettings.parseAlertUrl(value)
                     .map(GetCommand::withoutSecrets)
                     .orElse(value);
         }
+        return new SettingStatus(setting.key(), value, setting.inFile(), setting.overridesCluster());
+    }
+
+    private static List<String> toRow(SettingStatus setting) {
         String source = setting.inFile() ? "local file" : "cluster";
         return List.of(
                 setting.key().label(),
-                value,
+                setting.value(),
                 setting.overridesCluster() ? source + " (overrides the cluster's value)" : source);
     }
 

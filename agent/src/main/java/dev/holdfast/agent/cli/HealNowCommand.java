@@ -38,7 +38,7 @@ record HealNowCommand(Output output) implements Subcommand {
     }
 
     @Override
-    public ExitCode run(ParseResult parsed) throws ControlException {
+    public ExitCode run(ParseResult parsed) throws ControlException, InterruptedException {
         Path runDir = CommonOptions.runDir(parsed);
         HealNow.Preview preview =
                 new ControlClient(runDir, PREVIEW_TIMEOUT).send("heal-preview", HealNow.Preview.class);
@@ -51,7 +51,8 @@ record HealNowCommand(Output output) implements Subcommand {
             return output.reportFailure("the recovery was not confirmed, so nothing was"
                     + " changed; answer yes at the prompt, or use --yes");
         }
-        HealNow.Outcome outcome = new ControlClient(runDir, HEAL_TIMEOUT).send("heal-now", HealNow.Outcome.class);
+        HealNow.Outcome outcome = RecoverySteps.printWhile(
+                output, runDir, () -> new ControlClient(runDir, HEAL_TIMEOUT).send("heal-now", HealNow.Outcome.class));
         return switch (outcome.result()) {
             case SUCCESS -> reportProgress(outcome);
             case FAILURE -> output.reportFailure("the forced recovery failed: " + outcome.detail());

@@ -161,6 +161,7 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
      */
     void join(ParseResult parsed, JoinClient client, ClusterSecret secret, Path file, boolean keepSettings)
             throws InitRefusedException, InterruptedException, ConfigException, IOException {
+        output.printStep("Fetching the cluster's settings from " + SocketAddresses.format(client.address()));
         PeerReply.Settings cluster = client.ask(new PeerRequest.Settings(), PeerReply.Settings.class);
         SharedSettings shared = SharedSettings.parse(String.join("\n", cluster.lines()));
         HostSurvey host = HostSurvey.collectWithoutDocker();
@@ -194,6 +195,7 @@ record JoinCommand(Output output, Path keepalivedConf) implements Subcommand {
                         "this host has no IP address on the interface that was chosen"
                                 + " for the VIP; select another one with --interface NAME");
             }
+            output.printStep("Registering this host with " + client.awaitMemberName());
             client.ask(new PeerRequest.Join(name, details), PeerReply.Done.class);
             draft.commit();
             output.out()

@@ -81,6 +81,13 @@ record Output(PrintWriter out, PrintWriter err, Terminal terminal) {
         return ExitCode.FAILED;
     }
 
+    /** Shows at once what a slow command is about to do. */
+    void printStep(String step) {
+        out.flush();
+        err.println(step + "...");
+        err.flush();
+    }
+
     /** Prints indented JSON. */
     void printJson(Object value) {
         out().print(JsonCodec.writeIndented(value) + "\n");

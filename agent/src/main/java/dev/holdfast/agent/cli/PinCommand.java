@@ -71,6 +71,8 @@ record PinCommand(Output output) implements Subcommand {
                         "Pin all services that are at risk, and report those that are skipped, such as proxies"
                                 + " and DNS servers"))
                 .addOption(CommonOptions.flag("--yes", "Do not prompt for confirmation"))
+                .addOption(
+                        CommonOptions.flag("--json", "List the services that are at risk as JSON, without pinning any"))
                 .addOption(CommonOptions.runDirOption());
     }
 
@@ -82,9 +84,18 @@ record PinCommand(Output output) implements Subcommand {
             throw new ParameterException(
                     parsed.commandSpec().commandLine(), "specify either service names or --all, not both");
         }
+        boolean json = parsed.hasMatchedOption("--json");
+        if (json && (all || !names.isEmpty())) {
+            throw new ParameterException(
+                    parsed.commandSpec().commandLine(), "--json cannot be combined with service names or --all");
+        }
         ControlClient agent = new ControlClient(CommonOptions.runDir(parsed), TIMEOUT);
         List<PinCandidate> services =
                 agent.send("pin-list", PinHandler.ListResponse.class).services();
+        if (json) {
+            output.printJson(new PinHandler.ListResponse(filter(services, service -> service.status() != Status.SAFE)));
+            return ExitCode.DONE;
+        }
         List<PinCandidate> selected = names.isEmpty() ? selectAll(services) : selectNamed(names, services);
         // The next "docker stack deploy" would remove the pins of these services, and also those added below.
         List<PinCandidate> missingFromStackFile =

@@ -34,6 +34,7 @@ record ServiceStarter(Output output, KeepalivedSwitch.Systemctl systemctl) {
                                     : ControlClient.START_COMMAND));
             return ExitCode.DONE;
         }
+        output.printStep("Starting Holdfast");
         boolean started = systemctl.succeeds("enable holdfast") && systemctl.succeeds("restart holdfast");
         if (!started) {
             return output.reportFailure("Holdfast failed to start. For details, run: sudo systemctl status holdfast");

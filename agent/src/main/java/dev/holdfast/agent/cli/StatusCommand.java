@@ -1,5 +1,6 @@
 package dev.holdfast.agent.cli;
 
+import dev.holdfast.agent.api.commands.HostArgument;
 import dev.holdfast.agent.api.commands.StatusText;
 import dev.holdfast.agent.api.control.ControlClient;
 import dev.holdfast.agent.findings.Finding;
@@ -12,7 +13,6 @@ import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.ZoneId;
-import java.util.stream.Collectors;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
@@ -24,7 +24,6 @@ import picocli.CommandLine.ParseResult;
 record StatusCommand(Output output) implements Subcommand {
     private static final Duration CLUSTER_STATUS_TIMEOUT = Duration.ofSeconds(10);
     private static final Duration REFRESH_INTERVAL = Duration.ofSeconds(1);
-    private static final String THIS_HOST = "localhost";
 
     @Override
     public CommandSpec spec() {
@@ -36,8 +35,8 @@ record StatusCommand(Output output) implements Subcommand {
                 .example("Show the details of one host", "holdfast status cube02")
                 .example("Check for errors from a script", "holdfast status --check > /dev/null")
                 .toSpec()
-                .addPositional(
-                        CommonOptions.argument("HOST", "0..1", "Name or IP address of a host, or '" + THIS_HOST + "'"))
+                .addPositional(CommonOptions.argument(
+                        "HOST", "0..1", "Name or IP address of a host, or '" + HostArgument.THIS_HOST + "'"))
                 .addOption(CommonOptions.flag(
                         "--all", "Include all hosts in the JSON output (the text overview always includes them)"))
                 .addOption(CommonOptions.flag(
@@ -134,24 +133,12 @@ record StatusCommand(Output output) implements Subcommand {
     }
 
     private static HostReport fetchHostStatus(ParseResult parsed) throws ControlException {
-        String host = parsed.matchedPositionalValue(0, THIS_HOST);
+        String host = parsed.matchedPositionalValue(0, HostArgument.THIS_HOST);
         Path runDir = CommonOptions.runDir(parsed);
-        return host.equals(THIS_HOST)
+        return host.equals(HostArgument.THIS_HOST)
                 ? new ControlClient(runDir).send("status", HostReport.class)
-                : statusOf(fetchClusterStatus(parsed), host);
-    }
-
-    private static HostReport statusOf(ClusterReport cluster, String host) throws ControlException {
-        ClusterReport.Agent agent = cluster.agents().stream()
-                .filter(candidate -> candidate.name().equalsIgnoreCase(host)
-                        || candidate.addresses().contains(host))
-                .findFirst()
-                .orElseThrow(() -> new ControlException("unknown host " + host + "; the cluster's hosts are: "
-                        + cluster.agents().stream()
-                                .map(ClusterReport.Agent::name)
-                                .collect(Collectors.joining(", "))));
-        return agent.status()
-                .orElseThrow(() -> new ControlException(
-                        host + " is unreachable: " + agent.error().orElse("")));
+                : HostArgument.requireResponding(fetchClusterStatus(parsed), host)
+                        .status()
+                        .orElseThrow();
     }
 }

@@ -113,6 +113,8 @@ interface Terminal {
         private static final Pattern HEALTHY_STATE = Pattern.compile("(?<=\\s)(MASTER|HAS_LEADER|UP)(?=[\\s,]|$)");
         private static final Pattern FAULTY_STATE = Pattern.compile(
                 "(?<=\\s)(FAULT|DOWN|NO_LEADER|DOCKER_DOWN|BROKEN|LOCKED|no host|no reachable host|unreachable|no leader)(?=[\\s,:]|$)");
+        private static final Pattern ERROR = Pattern.compile("(error|holdfast[ a-z]*): ");
+        private static final String YELLOW = "\u001b[33m";
         private static final String RED = "\u001b[31m";
         private static final String GREEN = "\u001b[32m";
         private static final String BOLD_RED = "\u001b[1;31m";
@@ -124,13 +126,21 @@ interface Terminal {
             return text.lines().map(Colors::paintLine).collect(Collectors.joining("\n", "", "\n"));
         }
 
+        /** Paints a warning yellow and an error red, and leaves any other line as it is. */
+        static String paintMessage(String line) {
+            if (line.startsWith("warning: ")) {
+                return YELLOW + line + RESET;
+            }
+            return ERROR.matcher(line).lookingAt() ? BOLD_RED + line + RESET : line;
+        }
+
         private static String paintLine(String line) {
             // In this table header, MASTER is a column title and not a state.
             if (line.startsWith("INSTANCE ")) {
                 return line;
             }
             if (line.startsWith("error: ") || line.startsWith("warning: ")) {
-                return BOLD_RED + line + RESET;
+                return paintMessage(line);
             }
             String painted = FAULTY_STATE.matcher(line).replaceAll(RED + "$1" + RESET);
             return HEALTHY_STATE.matcher(painted).replaceAll(GREEN + "$1" + RESET);

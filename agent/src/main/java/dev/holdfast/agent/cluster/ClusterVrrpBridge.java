@@ -66,6 +66,7 @@ public final class ClusterVrrpBridge implements LocalMember {
     private final CurrentReconciler reconciler;
     private final AddressFollower addressFollower;
     private final Membership membership;
+    private final Path stateDir;
     private final AdvertisementSenders advertisementSenders;
     private HoldfastConfig config;
     private boolean maintenance;
@@ -98,11 +99,14 @@ public final class ClusterVrrpBridge implements LocalMember {
         this.config = config;
         this.configFile = configFile;
         this.reconciler = reconciler;
-        this.membership = new Membership(
-                () -> StateDirectory.in(stateDir),
-                () -> SettingAuthority.of(
-                        reconciler.get().map(Reconciler::recentWorld),
-                        SavedJoinTokens.load(StateDirectory.in(stateDir))));
+        this.stateDir = stateDir;
+        this.membership = new Membership(() -> StateDirectory.in(stateDir), this::authority);
+    }
+
+    /** Returns whether this host is a Swarm manager, and how it can prove that. */
+    public SettingAuthority authority() {
+        return SettingAuthority.of(
+                reconciler.get().map(Reconciler::recentWorld), SavedJoinTokens.load(StateDirectory.in(stateDir)));
     }
 
     public Membership membership() {

@@ -9,6 +9,8 @@ import dev.holdfast.agent.cluster.peers.PeersStatus;
 import dev.holdfast.agent.cluster.peers.SwarmAddresses;
 import dev.holdfast.agent.runtime.ControlException;
 import dev.holdfast.config.HoldfastConfig;
+import dev.holdfast.peer.PeerLimits;
+import dev.holdfast.swarm.api.PeerRequestHandler;
 import dev.holdfast.swarm.api.Peers;
 import dev.holdfast.swarm.core.gate.HeartbeatFactory;
 import dev.holdfast.swarm.core.peer.AddressReport;
@@ -26,6 +28,7 @@ import java.net.InetAddress;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -40,7 +43,7 @@ public final class PeerChannelWiring implements AutoCloseable {
     private final CurrentReconciler reconciler;
     private final PeerMessenger messenger;
     private final Membership membership;
-    private final Map<Class<?>, Function<PeerRequest, PeerReply>> handlers = new ConcurrentHashMap<>();
+    private final Map<Class<?>, PeerRequestHandler> handlers = new ConcurrentHashMap<>();
     private volatile String localName = "";
     /** The report that was built last, with the {@link World} (the reconciler's snapshot) that it was built from. */
     private volatile Map.@Nullable Entry<World, Heartbeat> lastReport;
@@ -117,14 +120,26 @@ public final class PeerChannelWiring implements AutoCloseable {
 
     /** Sets the handler for one type of request from other agents. It must be thread-safe. */
     public <R extends PeerRequest> void onRequest(Class<R> type, Function<R, PeerReply> handler) {
-        handlers.put(type, request -> handler.apply(type.cast(request)));
+        onRequestFrom(type, (_, request) -> handler.apply(request));
+    }
+
+    /** Like {@link #onRequest}, for a handler that also takes the name of the sender. */
+    public <R extends PeerRequest> void onRequestFrom(Class<R> type, BiFunction<String, R, PeerReply> handler) {
+        handlers.put(type, (from, request) -> handler.apply(from, type.cast(request)));
+    }
+
+    /** Sends an operator's request to an agent, which may be this one. */
+    public PeerReply ask(String agent, PeerRequest request) {
+        return agent.equals(localName)
+                ? handleRequest(agent, request)
+                : messenger.ask(agent, request, PeerLimits.DEFAULT.requestTimeout());
     }
 
     /** Passes a request to the handler of its type. All other requests are meant for self-healing. */
     private PeerReply handleRequest(String from, PeerRequest request) {
-        Function<PeerRequest, PeerReply> handler = handlers.get(request.getClass());
+        PeerRequestHandler handler = handlers.get(request.getClass());
         if (handler != null) {
-            return handler.apply(request);
+            return handler.handle(from, request);
         }
         return reconciler
                 .get()

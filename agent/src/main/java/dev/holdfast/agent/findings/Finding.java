@@ -258,6 +258,11 @@ public record Finding(
         return render(Part.HANDLED).stream().findFirst();
     }
 
+    /** Returns whether the problem lasts until a person acts, as opposed to one that Holdfast is going to handle. */
+    public boolean isWaitingForPerson() {
+        return code == FindingCode.SWARM_NO_LEADER ? blockedTitle().isPresent() : is(Trait.NEEDS_PERSON);
+    }
+
     /** Returns the statement that the problem is over, if that has been {@linkplain #CONFIRMED_OVER confirmed}. */
     public Optional<String> resolvedTitle() {
         return value(CONFIRMED_OVER).flatMap(_ -> render(Part.RESOLVED).stream().findFirst());

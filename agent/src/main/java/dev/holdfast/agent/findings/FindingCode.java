@@ -161,6 +161,9 @@ public enum FindingCode implements LabeledEnum {
     DATA_LEFT_BEHIND(
             error().is(ENDANGERS_DATA, SHOWN_UNDER_CAUSE).delay(Delay.NONE).causedBy(LISTED_BY_CAUSE, oldContainers())),
 
+    VOLUME_REPLACED(
+            error().is(NEEDS_PERSON, ENDANGERS_DATA).delay(Delay.NONE).causedBy(SAME_SUBJECT, DATA_LEFT_BEHIND)),
+    VOLUME_MISPLACED(warning()),
     // The warning is only useful before the node returns.
     NODE_RETURN_UNPROTECTED(warning().is(ABOUT_NODE, EXPECTED_IN_ABSENCE).delay(Delay.NONE)),
     NODE_ON_HOLD(note().is(ABOUT_NODE).causedBy(WHOLE_SWARM, leaderFailures()).causedBy(SAME_SUBJECT, lostNode())),

@@ -80,7 +80,7 @@ class CliTest {
                     set witnesses 10.0.0.1 10.0.0.2 | separate them with commas
                     whatif --lose a b               | separate them with commas
                     address allow 10.0.0.80/33      | prefix length 33
-                    version --json                  | --json
+                    version --yaml                  | --yaml
                     """)
     void explainsUsageErrorInTwoLines(String line, String expectedMessage) {
         assertThat(run(line.split(" "))).isEqualTo(ExitCode.USAGE);

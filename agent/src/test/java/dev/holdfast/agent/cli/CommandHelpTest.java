@@ -40,6 +40,7 @@ class CommandHelpTest {
 
                 Options:
                   -h, --help          Show this help
+                      --json          Print JSON instead of text
                       --run-dir=DIR   Runtime directory of the agent (default: /run/holdfast)
 
                 Examples:

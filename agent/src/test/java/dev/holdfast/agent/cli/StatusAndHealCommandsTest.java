@@ -30,6 +30,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Tests the output and prompts of {@code holdfast status}, {@code heal} and {@code completion}. The commands
@@ -279,7 +281,7 @@ class StatusAndHealCommandsTest {
                     {"name": "VI_2", "state": "FAULT", "faults": ["interface eth1 is down"], "effectivePriority": 100,
                      "addresses": ["10.0.0.71/24"], "master": null}]}},
                   {"address": "10.0.0.2", "clockSkewSeconds": 3600, "status": {"node": "b",
-                   "swarm": {"master": true, "state": "HAS_LEADER", "leader": "b", "plan": "nothing-to-do"}, "instances": [
+                   "swarm": {"master": true, "state": "HAS_LEADER", "leader": "b", "policy": "guarded"}, "instances": [
                     {"name": "VI_1", "state": "BACKUP", "effectivePriority": 90, "addresses": ["10.0.0.9/24", "10.0.0.70/24"],
                      "excludedAddresses": ["fd00::70/64"], "master": {"address": "10.0.0.1"}},
                     {"name": "VI_2", "state": "MASTER", "since": "2020-01-01T13:00:00Z", "addresses": ["10.0.0.71/24"]}]}},
@@ -307,6 +309,7 @@ class StatusAndHealCommandsTest {
                 a         10.0.0.10  MASTER (VI_1), FAULT (VI_2)   -        -       -             interface eth1 is down; Docker is not responding
 
                 Swarm: leader b
+                Policy: guarded
                 """);
     }
 
@@ -383,23 +386,52 @@ class StatusAndHealCommandsTest {
     }
 
     @Test
-    void completionScriptCompletesCommandsInBash() throws Exception {
+    void completionScriptPassesWordsUpToCursor() throws Exception {
         Cli cli = CliFixtures.nonInteractive(new PrintWriter(out), new PrintWriter(err));
         assertThat(cli.run("completion", "bash")).isEqualTo(ExitCode.DONE);
-        assertThat(out.toString()).contains("complete -F", "handover", "maintenance");
         Path script = Files.writeString(directory.resolve("completion"), out.toString());
-        // Simulates pressing Tab after "holdfast he", and prints the suggestions.
+        // Simulates pressing Tab after "set po", with echo in the place of holdfast.
         Process bash = new ProcessBuilder(
                         "bash",
                         "-c",
-                        ". \"$1\" && COMP_WORDS=(holdfast he) COMP_CWORD=1 && _complete_holdfast"
-                                + " && echo \"${COMPREPLY[*]}\"",
+                        ". \"$1\" && COMP_WORDS=(echo set po later) COMP_CWORD=2 && _holdfast && echo \"${COMPREPLY[*]}\"",
                         "bash",
                         script.toString())
                 .redirectErrorStream(true)
                 .start();
         assertThat(new String(bash.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
-                .contains("heal");
+                .isEqualTo("__complete set po\n");
         assertThat(bash.waitFor()).isZero();
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            he_                                     | heal help
+            help ma_                                | maintenance
+            maintenance _                           | off on
+            history --s_                            | --since
+            set _                                   | alerts policy witnesses
+            set policy _                            | guarded manual observe
+            get policy _                            | ''
+            maintenance on --run-dir RUN _          | 10.0.0.3 a b
+            handover --run-dir RUN --to = b_        | b
+            handover --run-dir RUN _                | VI_1
+            whatif --run-dir RUN --lose a,b_        | a,b
+            status --run-dir /nonexistent _         | ''
+            """)
+    void completesLastWord(String line, String suggestions) {
+        Cli cli = CliFixtures.nonInteractive(new PrintWriter(out), new PrintWriter(err));
+        cli.run(("__complete "
+                        + line.replace("_", "").replace("RUN", runDir.path().toString()))
+                .split(" ", -1));
+        assertThat(String.join(" ", out.toString().lines().toList())).isEqualTo(suggestions);
+    }
+
+    @Test
+    void paintsWarningsAndErrorsDifferently() {
+        PrintWriter colored = Cli.withColors(new PrintWriter(err));
+        List.of("warning: a\u001b", "holdfast: b", "Starting...").forEach(colored::println);
+        assertThat(err.toString())
+                .isEqualTo("\u001b[33mwarning: a?\u001b[0m\n\u001b[1;31mholdfast: b\u001b[0m\nStarting...\n");
     }
 }

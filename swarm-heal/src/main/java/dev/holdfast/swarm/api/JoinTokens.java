@@ -74,6 +74,20 @@ public record JoinTokens(Secret worker, Secret manager) {
         return constantTimeEquals(attest(nonce, reply.report()).proof(), reply.proof());
     }
 
+    /** Creates a signed order to turn a host's maintenance mode on or off. */
+    public PeerRequest.Maintain createOrder(String host, boolean on, boolean force, long nonce) {
+        return new PeerRequest.Maintain(
+                host, on, force, nonce, hmac("maintain %s %s %s %s".formatted(on, force, nonce, host)));
+    }
+
+    /** Returns whether the order was signed with the same manager token. */
+    public boolean isAuthentic(PeerRequest.Maintain order) {
+        return constantTimeEquals(
+                createOrder(order.host(), order.on(), order.force(), order.nonce())
+                        .proof(),
+                order.proof());
+    }
+
     /** Returns the setting with a proof that covers all its other components. */
     public ClusterSetting sign(ClusterSetting setting) {
         String proof = hmac("setting %s\n%s\n%s\n%s"

@@ -105,6 +105,9 @@ public interface ServiceGateway {
     /** Lists the {@link SwarmService#dataKey}s of the local data that running standalone containers can write to. */
     ApiReply<Set<String>> listStandaloneData();
 
+    /** Lists this host's images by name and tag, such as {@code shop:latest}. */
+    ApiReply<Set<String>> listImageTags();
+
     /** Identifies the current run of the Docker daemon, and checks whether the daemon could start again. */
     ApiReply<DaemonInfo> inspectDaemon();
 

@@ -26,10 +26,12 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -240,19 +242,41 @@ record DockerApi(DockerConnection client, Duration timeout) {
 
     /** Lists the running containers of Swarm tasks on this host. */
     ApiReply<List<TaskContainer>> listTaskContainers(MountClassifier mounts) {
+        TaskVolumes volumes = new TaskVolumes(mounts, HostFiles::ofThisHost, this::readImageVolumes);
         return list("/containers/json" + filter("label", "com.docker.swarm.service.id"), Container.class, container -> {
             Map<String, String> labels = orEmpty(container.getLabels());
+            boolean paused = "paused".equals(container.getState());
             return new TaskContainer(
                     text(container.getId()),
                     text(labels.get("com.docker.swarm.task.id")),
                     text(labels.get("com.docker.swarm.service.id")),
                     text(labels.get("com.docker.swarm.service.name")),
                     text(labels.get("com.docker.swarm.node.id")),
-                    "paused".equals(container.getState()),
+                    paused,
                     mounts.classify(container),
                     orEmpty(container.getMounts()).stream().anyMatch(MountClassifier::isAnonymousVolume),
-                    DockerClaimants.readHealth(text(container.getStatus())) == Claimant.State.READY);
+                    DockerClaimants.readHealth(text(container.getStatus())) == Claimant.State.READY,
+                    paused ? readPublishedPorts(text(container.getId())) : List.of(),
+                    volumes.listLocal(container),
+                    volumes.findMisplaced(container));
         });
+    }
+
+    private List<Integer> readPublishedPorts(String containerId) {
+        return get("/containers/" + containerId + "/json", JsonNode.class) instanceof ApiReply.Ok<JsonNode>(var reply)
+                ? reply.at("/NetworkSettings/Ports").findValues("HostPort").stream()
+                        .map(JsonNode::asInt)
+                        .toList()
+                : List.of();
+    }
+
+    /** Returns the paths that a container's image declares as volumes, or none if Docker does not describe it. */
+    private Set<String> readImageVolumes(String containerId) {
+        Set<String> paths = new HashSet<>();
+        if (get("/containers/" + containerId + "/json", JsonNode.class) instanceof ApiReply.Ok<JsonNode>(var reply)) {
+            reply.at("/Config/Volumes").fieldNames().forEachRemaining(paths::add);
+        }
+        return paths;
     }
 
     /** Returns the query string for one filter. */

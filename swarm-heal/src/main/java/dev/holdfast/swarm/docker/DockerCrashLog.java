@@ -35,13 +35,17 @@ final class DockerCrashLog {
     /** Matches a Go stack frame in etcd's write-ahead log package, which reads the Raft log. */
     private static final Pattern WAL_STACK_FRAME = Pattern.compile("\\w{0,20}/wal\\.\\S{1,80}\\(");
 
+    /** Matches a stack frame of the database library, and captures the package of the frame that follows. */
+    private static final Pattern DATABASE_CALLER =
+            Pattern.compile("(?m)^\\S*etcd\\.io/bbolt\\..*\\n.*\\n(?!\\S*bbolt)(github\\.com/[^(\\s]+)");
+
     /**
      * Matches a line that reports a crash or, in the group {@code normal}, a start or a normal stop. The panic that
      * the logrus logger raises is skipped, because it names no cause.
      */
     private static final Pattern LIFECYCLE_LINE =
             Pattern.compile("(?m)^.*(?:level(?:=|\":\")(?:panic|fatal)\\b|panic: (?!\\(\\*logrus)"
-                    + "|failed to start (?:daemon|cluster component): "
+                    + "|failed to start (?:daemon|cluster component): |unable to configure the Docker daemon|^fatal error: "
                     + "|(?<normal>API listen on|Processing signal|shutdown complete)).*$");
 
     private final List<String> command;
@@ -68,7 +72,7 @@ final class DockerCrashLog {
         return new DockerReplies(
                 new ApiReply.Failed<>(ConnectionFault.NOT_RUNNING, detail + hint),
                 new ApiReply.NotSent<>(),
-                line.flatMap(DockerFault::fromMessage));
+                line.map(cause -> DockerFault.fromMessage(cause).orElse(DockerFault.CRASHED)));
     }
 
     /**
@@ -122,6 +126,11 @@ final class DockerCrashLog {
         String summary = line.substring(0, Math.min(line.length(), MAX_LINE_LENGTH));
         // Some corruption of the Raft log shows only in the stack trace.
         Matcher frame = WAL_STACK_FRAME.matcher(log);
-        return frame.find(crash.end()) ? summary + ", in " + frame.group() + ")" : summary;
+        if (frame.find(crash.end())) {
+            return summary + ", in " + frame.group() + ")";
+        }
+        // The panic about a corrupt database does not name the file, but its caller shows which one it is.
+        Matcher caller = DATABASE_CALLER.matcher(log);
+        return caller.find(crash.end()) ? summary + ", in bbolt, called by " + caller.group(1) : summary;
     }
 }

@@ -22,6 +22,7 @@ import com.github.dockerjava.api.model.ContainerNetwork;
 import com.github.dockerjava.api.model.ContainerSpec;
 import com.github.dockerjava.api.model.Endpoint;
 import com.github.dockerjava.api.model.HostConfig;
+import com.github.dockerjava.api.model.Image;
 import com.github.dockerjava.api.model.MountType;
 import com.github.dockerjava.api.model.NetworkSettings;
 import com.github.dockerjava.api.model.ObjectVersion;
@@ -88,6 +89,7 @@ final class DockerJson {
             entry(
                     Container.class,
                     Set.of("Id", "Command", "Created", "State", "Status", "Labels", "NetworkSettings", "Mounts")),
+            entry(Image.class, Set.of("RepoTags")),
             entry(ContainerMount.class, Set.of("Name", "Source", "Destination", "Driver", "RW")),
             entry(InspectContainerResponse.class, Set.of("Id", "Name", "State", "HostConfig", "NetworkSettings")),
             entry(HostConfig.class, Set.of("RestartPolicy", "AutoRemove")),

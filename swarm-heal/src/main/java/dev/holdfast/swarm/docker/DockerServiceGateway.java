@@ -11,6 +11,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.github.dockerjava.api.command.InspectContainerResponse;
+import com.github.dockerjava.api.model.Image;
 import com.github.dockerjava.api.model.PortConfig;
 import com.github.dockerjava.api.model.ServiceModeConfig;
 import com.github.dockerjava.api.model.ServiceRestartCondition;
@@ -44,6 +45,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Collectors;
 
 /**
  * Implements {@link ServiceGateway} with the Docker HTTP API. It converts services to Holdfast's model, and
@@ -185,6 +187,12 @@ public final class DockerServiceGateway implements ServiceGateway {
     }
 
     @Override
+    public ApiReply<Set<String>> listImageTags() {
+        return api.list("/images/json", Image.class, image -> orEmpty(image.getRepoTags()))
+                .map(tags -> tags.stream().flatMap(List::stream).collect(Collectors.toSet()));
+    }
+
+    @Override
     public ApiReply<DaemonInfo> inspectDaemon() {
         return daemonInspector.read();
     }
@@ -318,6 +326,12 @@ public final class DockerServiceGateway implements ServiceGateway {
         labels.computeIfAbsent(SwarmService.CLAIM_KEY, _ -> containerLabels.get(Claimant.LABEL));
         labels.computeIfAbsent(SwarmService.DATA_LABEL, containerLabels::get);
         labels.computeIfAbsent(SwarmService.ESSENTIAL_LABEL, containerLabels::get);
+        String image = text(service.container().getImage());
+        if (!image.isEmpty() && !image.contains("sha256:")) {
+            // Docker lists local images under their short names.
+            String name = image.replaceFirst("^docker\\.io/(library/)?", "");
+            labels.put(SwarmService.IMAGE_KEY, name.matches(".*:[^/]*") ? name : name + ":latest");
+        }
         if (!dataSources.isEmpty()) {
             labels.put(
                     SwarmService.DATA_KEY,

@@ -114,7 +114,7 @@ final class MountClassifier {
                 .collect(Collectors.toSet());
     }
 
-    private DataLocation classifyContainerMount(Container container, ContainerMount mount) {
+    DataLocation classifyContainerMount(Container container, ContainerMount mount) {
         String volume = text(mount.getName());
         String taskId = orEmpty(container.getLabels()).get("com.docker.swarm.task.id");
         boolean onlyForThisTask = isAnonymousVolume(volume) || (taskId != null && volume.contains(taskId));
@@ -129,6 +129,14 @@ final class MountClassifier {
                 ? classifyLocalDriverVolume(
                         volume, Map.of(), volumesForContainer.apply(text(container.getId()), volume))
                 : classifyPluginVolume(text(mount.getDriver()), text(mount.getSource()));
+    }
+
+    /** Returns whether a volume only refers to a device or a directory, whose data outlasts the volume. */
+    boolean isBoundToDirectory(Container container, ContainerMount mount) {
+        String name = text(mount.getName());
+        InspectVolumeResponse volume =
+                volumesForContainer.apply(text(container.getId()), name).get(name);
+        return volume == null || orEmpty(volume.getOptions()).containsKey("device");
     }
 
     static boolean isAnonymousVolume(ContainerMount mount) {

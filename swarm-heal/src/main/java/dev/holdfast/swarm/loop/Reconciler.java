@@ -1,6 +1,7 @@
 package dev.holdfast.swarm.loop;
 
 import dev.holdfast.swarm.core.address.AddressPolicy;
+import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.config.SwarmConfig;
 import dev.holdfast.swarm.core.gate.Gate;
 import dev.holdfast.swarm.core.gate.Round;
@@ -27,7 +28,9 @@ import dev.holdfast.swarm.sense.SignedReports;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -295,6 +298,11 @@ public final class Reconciler {
                         : world.get();
                 yield checkWriteAccess(Forecaster.forecast(current, whatIf, gate));
             }
+            case PeerRequest.Images(Set<String> names) ->
+                environment.services().listImageTags() instanceof ApiReply.Ok<Set<String>>(var tags)
+                        ? new PeerReply.Images(
+                                names.stream().filter(tags::contains).collect(Collectors.toSet()))
+                        : new PeerReply.NoAnswer("Docker does not list its images");
             case PeerRequest.Heal _ -> healRequests.handlePeerRequest(requester);
 
             case PeerRequest.TasksEnd _ -> {

@@ -11,6 +11,7 @@ import java.util.Optional;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests how {@link DockerCrashLog} finds the cause of a crash in the Docker daemon's log. */
@@ -59,6 +60,45 @@ class DockerCrashLogTest {
                 .isEqualTo("panic: runtime error: makeslice: len out of range, in etcd/wal.(*decoder).decodeRecord()")
                 .extracting(DockerFault::fromMessage)
                 .isEqualTo(Optional.of(DockerFault.RAFT_STATE_DAMAGED));
+    }
+
+    /** The callers are those of Docker 20.10, 26 and 29 after all but the first 8 KiB of the file were zeroed. */
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            docker/docker/vendor/github.com/moby/swarmkit/v2/node.(*Node).run, swarm/worker/tasks.db
+            docker/swarmkit/node.(*Node).run,                                  swarm/worker/tasks.db
+            docker/libkv/store/boltdb.(*BoltDB).getDBhandle,                   network/files/local-kv.db
+            moby/moby/v2/daemon/libnetwork/internal/kvstore/boltdb.New,        network/files/local-kv.db
+            docker/docker/volume/service.NewStore,                             volumes/metadata.db
+            moby/moby/v2/daemon/internal/builder-next.openHistoryDB,           buildkit
+            """)
+    void recognizesCorruptDatabaseByItsCaller(String caller, String file) {
+        String log = """
+                panic: invalid freelist page: 0, page type is unknown<00>
+
+                goroutine 254 [running]:
+                go.etcd.io/bbolt.(*DB).loadFreelist(0xc0008ff688?)
+                \tgo.etcd.io/bbolt/db.go:413 +0x3b
+                go.etcd.io/bbolt.Open({0xc000c54000, 0x3b}, 0x1b6, 0x0)
+                \tgo.etcd.io/bbolt/db.go:295 +0x430
+                github.com/%s(0xc0001cdc20)
+                """.formatted(caller);
+        assertThat(DockerCrashLog.findCrashLine(log)
+                        .flatMap(DockerFault::fromMessage)
+                        .flatMap(DockerFault::damagedFile))
+                .contains(file);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            failed to start daemon: Error initializing network controller: error obtaining controller instance: invalid database | network/files/local-kv.db
+            failed to start daemon: error while opening volume store metadata database: invalid database | volumes/metadata.db
+            failed to start daemon: error while opening volume store metadata database: timeout |
+            the node reports an error: invalid database | swarm/worker/tasks.db
+            """)
+    void recognizesCorruptDatabaseByItsError(String message, String file) {
+        assertThat(DockerFault.fromMessage(message).flatMap(DockerFault::damagedFile))
+                .isEqualTo(Optional.ofNullable(file));
     }
 
     @Test

@@ -27,6 +27,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -258,7 +259,10 @@ class DockerResponseLimitsTest {
                 /* paused= */ false,
                 DataLocation.NONE,
                 /* hasAnonymousVolume= */ false,
-                /* ready= */ true);
+                /* ready= */ true,
+                /* pausedPorts= */ List.of(),
+                /* volumes= */ List.of(),
+                /* misplacedMount= */ Optional.empty());
     }
 
     private static ApiReply<List<TaskContainer>> listTaskContainers(DockerApi api) {

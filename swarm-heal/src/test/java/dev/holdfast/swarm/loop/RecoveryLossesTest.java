@@ -47,7 +47,10 @@ class RecoveryLossesTest {
                 /* paused= */ false,
                 DataLocation.NONE,
                 /* hasAnonymousVolume= */ true,
-                /* ready= */ true);
+                /* ready= */ true,
+                /* pausedPorts= */ List.of(),
+                /* volumes= */ List.of(),
+                /* misplacedMount= */ Optional.empty());
         fixture.stubs.put("listTaskContainers", _ -> new ApiReply.Ok<>(List.of(task)));
         fixture.stubs.put(
                 "listStandaloneContainers",

@@ -14,6 +14,7 @@ import dev.holdfast.swarm.core.services.ServiceHealth;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.queries.Query;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -64,7 +65,10 @@ class ServiceChecksTest {
                 paused,
                 DataLocation.NONE,
                 /* hasAnonymousVolume= */ false,
-                /* ready= */ true);
+                /* ready= */ true,
+                /* pausedPorts= */ List.of(),
+                /* volumes= */ List.of(),
+                /* misplacedMount= */ Optional.empty());
         stubList("listTaskContainers", container);
     }
 

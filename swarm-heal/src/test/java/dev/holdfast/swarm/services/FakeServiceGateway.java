@@ -127,6 +127,11 @@ public class FakeServiceGateway implements ServiceGateway {
     }
 
     @Override
+    public ApiReply<Set<String>> listImageTags() {
+        return new ApiReply.NotSent<>();
+    }
+
+    @Override
     public ApiReply<Set<String>> listStandaloneData() {
         return new ApiReply.NotSent<>();
     }

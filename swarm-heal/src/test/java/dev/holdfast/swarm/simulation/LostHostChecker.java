@@ -87,8 +87,9 @@ final class LostHostChecker {
                         Exemption.DEPLOY_BEATS_PIN.when(
                                 now - unpinnedAt.getOrDefault(task.service(), Simulation.LONG_AGO) < DEPLOY_RACE_TIME),
                         // Without reports, only the host's own agent can notice a reboot that Swarm has missed.
-                        Exemption.FEATURE_DISABLED.when(
-                                !simulation.scenario.hasPeerChannel() && !dataNode.host().has(Fault.Kind.POWER_OFF) && !hadTimeToPin(dataNode.host())),
+                        Exemption.FEATURE_DISABLED.when(!simulation.scenario.hasPeerChannel()
+                                && !dataNode.host().has(Fault.Kind.POWER_OFF)
+                                && !hadTimeToPin(dataNode.host())),
                         Exemption.NO_AGENT_TO_PIN.when(!anyAgentHadTime))));
     }
 

@@ -448,7 +448,10 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
                                 ? DataLocation.LOCAL
                                 : DataLocation.NONE,
                         /* hasAnonymousVolume= */ false,
-                        /* ready= */ true))
+                        /* ready= */ true,
+                        /* pausedPorts= */ List.of(),
+                        /* volumes= */ List.of(),
+                        /* misplacedMount= */ Optional.empty()))
                 .toList());
     }
 
@@ -898,6 +901,11 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
     @Override
     public boolean listsEndedTasks() {
         return true;
+    }
+
+    @Override
+    public ApiReply<Set<String>> listImageTags() {
+        return new ApiReply.NotSent<>();
     }
 
     @Override

@@ -23,7 +23,6 @@ import dev.holdfast.agent.runtime.ReloadResult;
 import dev.holdfast.config.HoldfastConfig;
 import dev.holdfast.config.loader.ValueType;
 import dev.holdfast.config.report.ConfigWarning;
-import dev.holdfast.swarm.api.Peers;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.Placements;
 import dev.holdfast.swarm.core.cluster.SwarmState;
@@ -33,7 +32,6 @@ import dev.holdfast.swarm.core.world.queries.Query;
 import dev.holdfast.swarm.loop.Reconciler;
 import dev.holdfast.vrrp.net.IpAddress;
 import java.net.InetAddress;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -72,8 +70,6 @@ public final class ControlCommands {
         }
     }
 
-    private static final Duration FORECAST_TIMEOUT = Duration.ofSeconds(5);
-
     private ControlCommands() {}
 
     /** Returns the handlers of all commands, by command name. */
@@ -89,6 +85,7 @@ public final class ControlCommands {
             Alerts alerts,
             ClusterSettings settings,
             Maintenance maintenance,
+            RemoteMaintenance remoteMaintenance,
             Supplier<ReloadResult> reload) {
         Map<String, ControlServer.Handler> commands = new HashMap<>();
         commands.put(
@@ -117,10 +114,14 @@ public final class ControlCommands {
         commands.put(
                 "whatif",
                 Handler.of(
-                        WhatIfRequest.class,
-                        request -> whatIf(request.lose(), monitor, config.get(), swarm, peers.peers())));
+                        WhatIfRequest.class, request -> whatIf(request.lose(), monitor, config.get(), swarm, peers)));
         HandoverHandler handover = new HandoverHandler(engine::handOver, peers::announceHandover);
         commands.put("handover", Handler.of(HandoverHandler.Request.class, handover::handle));
+        commands.put(
+                "handover-to",
+                Handler.of(
+                        TargetedHandover.Request.class,
+                        request -> TargetedHandover.run(request, monitor::refresh, peers::ask)));
         commands.put("set", Handler.of(ClusterSettings.Request.class, request -> {
             // An agent that has only just started does not know yet whether its host is a manager.
             swarm.reconciler()
@@ -132,6 +133,7 @@ public final class ControlCommands {
         commands.put("get", _ -> settings.values());
         commands.put("probe-witness", Handler.of(WitnessRequest.class, request -> probeWitness(request, swarm)));
         commands.put("maintenance", Handler.of(Maintenance.Request.class, maintenance::set));
+        commands.put("maintenance-of", Handler.of(RemoteMaintenance.Request.class, remoteMaintenance::order));
         commands.put("alerts-test", _ -> alerts.sendTestMessage(config.get().node()));
         commands.put("reload", _ -> ReloadResponse.of(reload.get()));
         commands.putAll(membershipHandlers(config, peers));
@@ -176,7 +178,7 @@ public final class ControlCommands {
                 .map(Witness.ProbeResult::detail));
     }
 
-    private static <T> T requireStatus(Optional<T> status) throws ControlException {
+    static <T> T requireStatus(Optional<T> status) throws ControlException {
         return status.orElseThrow(() -> new ControlException("the agent's event loop is not responding"));
     }
 
@@ -186,7 +188,7 @@ public final class ControlCommands {
      * is called directly, and the others are reached over the network.
      */
     private static WhatIf whatIf(
-            String lost, ClusterMonitor monitor, HoldfastConfig config, SwarmSupervisor swarm, Peers peers)
+            String lost, ClusterMonitor monitor, HoldfastConfig config, SwarmSupervisor swarm, PeerChannelWiring peers)
             throws ControlException, InterruptedException {
         if (!config.peers().isEnabled()) {
             throw new ControlException("a prediction requires the other agents, but this host has"
@@ -197,16 +199,8 @@ public final class ControlCommands {
         }
         Optional<Placements> placements = swarm.reconciler().flatMap(ControlCommands::fetchPlacements);
         ClusterReport cluster = requireStatus(monitor.refresh());
-        // A cluster report lists this host first.
-        String localAgent = cluster.agents().getFirst().name();
         try {
-            return WhatIf.forecast(
-                    ValueType.split(lost),
-                    cluster,
-                    placements,
-                    (agent, request) -> agent.equals(localAgent)
-                            ? swarm.answer(agent, request)
-                            : peers.ask(agent, request, FORECAST_TIMEOUT));
+            return WhatIf.forecast(ValueType.split(lost), cluster, placements, peers::ask);
         } catch (IllegalArgumentException e) {
             throw new ControlException(String.valueOf(e.getMessage()));
         }

@@ -175,11 +175,24 @@ public final class Doctor {
         }
         return new Result(
                 results.checkCount(),
-                RootCauses.group(results.findings()),
+                RootCauses.group(withoutFutileStart(results.findings())),
                 results.skippedChecks(),
                 Stream.concat(untestedTraffic.stream(), docker.describeEncryptedNetworks().stream())
                         .toList(),
                 untestedTraffic.isEmpty() ? List.of() : FirewallAdvice.commandsToOpenAllPorts(config));
+    }
+
+    /** Drops the advice to start Docker if the local agent knows that it has crashed, and so has a better remedy. */
+    private static List<Finding> withoutFutileStart(List<Finding> findings) {
+        boolean hasCrashed = findings.stream()
+                .flatMap(Finding::flatten)
+                .anyMatch(
+                        finding -> !finding.remote() && finding.value("crashed").isPresent());
+        return findings.stream()
+                .map(finding -> hasCrashed && finding.code() == FindingCode.DOCKER_SOCKET_INACCESSIBLE
+                        ? finding.withoutRemedy()
+                        : finding)
+                .toList();
     }
 
     /** Passes on the results since the previous call, unless all of those checks were skipped. */

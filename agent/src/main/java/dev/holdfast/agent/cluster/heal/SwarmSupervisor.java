@@ -9,9 +9,6 @@ import dev.holdfast.swarm.api.Peers;
 import dev.holdfast.swarm.core.cluster.OverlayOutcome;
 import dev.holdfast.swarm.core.config.SwarmConfig;
 import dev.holdfast.swarm.core.config.Witness;
-import dev.holdfast.swarm.core.peer.PeerReply;
-import dev.holdfast.swarm.core.peer.PeerRequest;
-import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.docker.DockerConnection;
 import dev.holdfast.swarm.docker.DockerEvents;
@@ -187,13 +184,6 @@ public final class SwarmSupervisor implements AutoCloseable {
                         && world.config().dockerHost().equals(SwarmConfig.DEFAULT_DOCKER_HOST))
                 .isPresent();
         return hasUnusedDefaultSocket && Files.notExists(Path.of(SwarmConfig.DEFAULT_DOCKER_HOST.getPath()));
-    }
-
-    /** Answers another agent's request about the Swarm. */
-    public PeerReply answer(String from, PeerRequest request) {
-        return reconciler()
-                .map(reconciler -> reconciler.handlePeerRequest(from, request))
-                .orElseGet(() -> PeerReply.refused(Reason.DISABLED, Optional.of("Swarm monitoring is disabled")));
     }
 
     @Override

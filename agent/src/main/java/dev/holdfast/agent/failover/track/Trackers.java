@@ -76,6 +76,10 @@ public final class Trackers implements AutoCloseable {
 
     private BiConsumer<String, EffectivePriority> listener = (_, _) -> {};
     private boolean maintenance;
+
+    /** The instances that an operator is handing over to this host, once for each request. */
+    private final List<String> steppingForward = new ArrayList<>();
+
     private boolean closed;
 
     /** A tracker's current status, with the reference that gives its weight for one instance. */
@@ -121,6 +125,19 @@ public final class Trackers implements AutoCloseable {
     public synchronized void setMaintenance(boolean on) {
         maintenance = on;
         publish();
+    }
+
+    /** Gives the instances the highest priority for a while, so that this host wins the elections in that time. */
+    public synchronized void stepForward(Collection<String> names, Duration duration) {
+        steppingForward.addAll(names);
+        publish();
+        Thread.ofVirtual().name("step-forward").start(() -> {
+            LockSupport.parkNanos(duration.toNanos());
+            synchronized (this) {
+                names.forEach(steppingForward::remove);
+                publish();
+            }
+        });
     }
 
     /** Starts and stops trackers to match the configuration. Unchanged trackers keep running and keep their state. */
@@ -285,6 +302,9 @@ public final class Trackers implements AutoCloseable {
             if (reading.hasResult()) {
                 states.add(TrackerEffect.state(reading.reference(), reading.status()));
             }
+        }
+        if (steppingForward.contains(instance.name())) {
+            states.add(new TrackerState("handover", TrackerState.MAX_WEIGHT, /* reverse= */ false, /* up= */ true));
         }
         EffectivePriority computed = EffectivePriority.of(instance.spec().priority(), states);
 

@@ -57,17 +57,17 @@ public final class DataFindings {
 
     public static List<Finding> of(World world) {
         TaskMap taskMap = world.persistentState().taskMap();
-        boolean isFromAnotherNode = !taskMap.nodeId().equals(world.nodeId());
-        if (isFromAnotherNode) {
-            return List.of();
+        List<Finding> findings = new ArrayList<>(VolumeFindings.findMisplaced(world));
+        boolean isFromThisNode = taskMap.nodeId().equals(world.nodeId());
+        if (isFromThisNode) {
+            // Containers that share a volume are measured on their host, so they are known even without a leader.
+            findings.addAll(SharedVolumeFindings.of(world, taskMap));
         }
-
-        // Containers that share a volume are measured on their host, so they are known even without a leader.
-        List<Finding> findings = new ArrayList<>(SharedVolumeFindings.of(world, taskMap));
         // Until the services have been listed again, the placements in the task map may date from before a reboot.
         boolean placementsAreCurrent =
                 world.hasLeader() && world.result(new Query.ListServices()).isPresent();
-        if (placementsAreCurrent) {
+        if (isFromThisNode && placementsAreCurrent) {
+            findings.addAll(VolumeFindings.findReplaced(world));
             findings.addAll(PlacementFindings.of(world, taskMap));
             findings.addAll(NodeReturnFindings.of(world, taskMap));
             findings.addAll(MissingPinFindings.of(world, taskMap));

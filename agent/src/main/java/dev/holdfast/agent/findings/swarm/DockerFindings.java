@@ -3,6 +3,7 @@ package dev.holdfast.agent.findings.swarm;
 import dev.holdfast.agent.findings.Finding;
 import dev.holdfast.agent.findings.FindingCode;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
+import dev.holdfast.swarm.core.cluster.DockerFault;
 import dev.holdfast.swarm.core.cluster.Quorum;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
@@ -54,7 +55,8 @@ final class DockerFindings {
             case STARTING -> changedRecently ? List.of() : List.of(noLeader.with("undecided", true));
             case LOCKED -> List.of(unhealthy.with("locked", true));
             // ForceFindings reports an error with a known cause in more detail.
-            case BROKEN -> ManualRepair.find(world).isPresent() ? List.of() : List.of(unhealthy);
+            case BROKEN ->
+                ManualRepair.find(world).isPresent() ? List.of() : List.of(withDamagedFile(unhealthy, snapshot, world));
             case DOCKER_DOWN -> dockerDown(world, snapshot, host);
             case INACTIVE, WORKER -> List.of();
         };
@@ -67,8 +69,17 @@ final class DockerFindings {
         }
         // A host that has never been in a Swarm may not use Docker at all.
         return world.persistentState().everInSwarm()
-                ? List.of(finding.with("master", world.responsibilities().isMaster()))
+                ? List.of(withDamagedFile(finding, snapshot, world)
+                        .with("crashed", snapshot.dockerFault().isPresent())
+                        .with("master", world.responsibilities().isMaster()))
                 : List.of();
+    }
+
+    private static Finding withDamagedFile(Finding finding, SwarmSnapshot snapshot, World world) {
+        Optional<String> file = snapshot.dockerFault().flatMap(DockerFault::damagedFile);
+        return finding.with(
+                        "damagedFile", file.map(name -> world.persistentState().dataFolder() + "/" + name))
+                .with("losesNetworks", snapshot.hasFault(DockerFault.NETWORK_DATABASE_DAMAGED));
     }
 
     /**

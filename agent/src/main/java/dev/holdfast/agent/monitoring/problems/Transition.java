@@ -57,7 +57,7 @@ public record Transition(Problem problem, Finding finding, boolean returned, boo
         }
         if (finding.is(Trait.SERVICE_FAULT)) {
             // A service that has started without its data is running, but not normally.
-            return over.filter(_ -> isRunning(subject, report) && !hasLeftDataBehind(subject, report));
+            return over.filter(_ -> isRunning(subject, report) && !runsWithoutData(subject, report));
         }
         return switch (finding.code()) {
             case DOCKER_DOWN -> over.filter(_ -> isInWorkingSwarm(subject, report));
@@ -91,9 +91,10 @@ public record Transition(Problem problem, Finding finding, boolean returned, boo
                 .anyMatch(service -> service.name().equals(name) && service.state() == ServiceList.State.RUNNING);
     }
 
-    private static boolean hasLeftDataBehind(String name, ClusterReport report) {
+    private static boolean runsWithoutData(String name, ClusterReport report) {
         return report.findings()
-                .anyMatch(finding -> finding.code() == FindingCode.DATA_LEFT_BEHIND
+                .anyMatch(finding -> (finding.code() == FindingCode.DATA_LEFT_BEHIND
+                                || finding.code() == FindingCode.VOLUME_REPLACED)
                         && finding.isProblem()
                         && finding.subject().equals(name));
     }

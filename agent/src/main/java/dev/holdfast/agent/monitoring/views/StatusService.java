@@ -24,10 +24,12 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -131,7 +133,23 @@ public final class StatusService {
                 .flatMap(healing -> healing.round().world().docker().snapshot())
                 .flatMap(SwarmSnapshot::nodeIp);
         Map<String, List<String>> interfaces = addressesByInterface(config.get(), ownAddresses, swarmAddress);
-        return new HostReport.Network(addresses, interfaces);
+        return new HostReport.Network(addresses, interfaces, Optional.of(macAddresses(interfaces.keySet())));
+    }
+
+    private static List<String> macAddresses(Set<String> interfaceNames) {
+        List<String> addresses = new ArrayList<>();
+        try {
+            for (String name : new TreeSet<>(interfaceNames)) {
+                NetworkInterface found = NetworkInterface.getByName(name);
+                byte[] address = found == null ? null : found.getHardwareAddress();
+                if (address != null) {
+                    addresses.add(HexFormat.ofDelimiter(":").formatHex(address));
+                }
+            }
+        } catch (SocketException e) {
+            // The interface has just been removed.
+        }
+        return addresses;
     }
 
     /** Returns this host's routable addresses, without the VIPs, which move between hosts. */

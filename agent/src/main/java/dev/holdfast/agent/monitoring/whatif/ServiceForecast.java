@@ -5,6 +5,7 @@ import dev.holdfast.swarm.core.data.PinCandidate;
 import dev.holdfast.swarm.core.reason.LabeledEnum;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 
@@ -24,6 +25,8 @@ public record ServiceForecast(String name, Outcome outcome, String text) {
         MOVES,
         /** No remaining node meets the service's constraints and reservations. */
         NO_PLACE,
+        /** No remaining node has the service's image, which may be in no registry. */
+        NO_IMAGE,
         /** The Swarm has no leader that could schedule a replacement. */
         NO_LEADER,
         /** The restart policy allows no replacement. */
@@ -40,7 +43,12 @@ public record ServiceForecast(String name, Outcome outcome, String text) {
      * @param pinsOnHostLoss whether the agent of a surviving manager would pin the services of a lost host
      */
     static List<ServiceForecast> of(
-            Placements placements, SimulatedLoss loss, boolean keepsQuorum, boolean recovered, boolean pinsOnHostLoss) {
+            Placements placements,
+            SimulatedLoss loss,
+            boolean keepsQuorum,
+            boolean recovered,
+            boolean pinsOnHostLoss,
+            MissingImages images) {
         Rescheduler rescheduler = new Rescheduler(placements, loss, keepsQuorum, recovered, pinsOnHostLoss);
         List<ServiceForecast> forecasts = new ArrayList<>();
         for (Placements.Service service : placements.services()) {
@@ -55,7 +63,7 @@ public record ServiceForecast(String name, Outcome outcome, String text) {
                 forecasts.add(create(
                         service, Outcome.RUNS, "keeps running with " + surviving + " of its " + tasks + " tasks."));
             } else {
-                forecasts.add(rescheduler.reschedule(service));
+                forecasts.add(rescheduler.reschedule(service, images));
             }
         }
         return forecasts;
@@ -89,7 +97,7 @@ public record ServiceForecast(String name, Outcome outcome, String text) {
             this.placements = placements;
         }
 
-        ServiceForecast reschedule(Placements.Service service) {
+        ServiceForecast reschedule(Placements.Service service, MissingImages images) {
             if (service.spec().oneShot()) {
                 return create(service, Outcome.ENDS, "stays down, because its restart policy does not start it again.");
             }
@@ -115,6 +123,14 @@ public record ServiceForecast(String name, Outcome outcome, String text) {
             if ((recovered || waitsForHost) && wouldLeaveData) {
                 return create(
                         service, Outcome.WAITS, "is down until its host returns, because its data is on that host.");
+            }
+            Optional<String> image = images.findLackedByAll(service.spec(), suitable);
+            if (image.isPresent()) {
+                return create(
+                        service,
+                        Outcome.NO_IMAGE,
+                        "stays down unless another node can pull " + image.get()
+                                + ". No remaining node has that image, and the service has no registry digest for it.");
             }
             placements = placements.withTask(service, suitable.getFirst());
             String dataLoss = wouldLeaveData ? " without its data" : "";

@@ -71,8 +71,13 @@ public record WhatIf(
         Optional<List<ServiceForecast>> services = Optional.empty();
         if (swarm.isPresent() && placements.isPresent()) {
             boolean recovered = healing.filter(HealingForecast::heals).isPresent();
-            services = Optional.of(
-                    ServiceForecast.of(placements.get(), loss, !losesQuorum, recovered, pinsOnHostLoss(cluster, loss)));
+            services = Optional.of(ServiceForecast.of(
+                    placements.get(),
+                    loss,
+                    !losesQuorum,
+                    recovered,
+                    pinsOnHostLoss(cluster, loss),
+                    MissingImages.ask(placements.get(), loss, cluster, agents)));
         }
         List<String> notes = List.copyOf(collectNotes(cluster, loss, managers, placements.isPresent()));
         return new WhatIf(lost, addresses, swarm, healing, services, notes);
@@ -183,7 +188,7 @@ public record WhatIf(
                 case TWO_MASTERS, VIP_CONFLICT, ADVERTISEMENTS_REJECTED ->
                     notes.add(
                             "This forecast may be wrong, because a VIP is in conflict or VRRP advertisements are being rejected. Run holdfast status for details.");
-                case SERVICE_NOT_PINNED, RECOVERY_BLOCKED, CONTAINER_LIMITED ->
+                case SERVICE_NOT_PINNED, VOLUME_MISPLACED, RECOVERY_BLOCKED, CONTAINER_LIMITED ->
                     notes.add(finding.text()
                             + (finding.remedy().isEmpty() ? "" : " Fix: " + String.join("; ", finding.remedy())));
                 default -> {}

@@ -12,6 +12,7 @@ import dev.holdfast.peer.PeerRefusal;
 import dev.holdfast.swarm.core.cluster.Claimant;
 import dev.holdfast.swarm.core.cluster.DataLocation;
 import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.cluster.LocalVolume;
 import dev.holdfast.swarm.core.cluster.OverlayOutcome;
 import dev.holdfast.swarm.core.cluster.PortOutcome;
 import dev.holdfast.swarm.core.cluster.Secret;
@@ -257,7 +258,10 @@ class PeerCodecTest {
                 Optional.of(services),
                 shared,
                 services.keySet(),
-                /* standaloneData= */ Optional.empty());
+                /* standaloneData= */ Optional.empty(),
+                Optional.of(services.keySet().stream()
+                        .map(id -> new LocalVolume(id, "ffffffff", 1_800_000_000, /* createdForTask= */ false))
+                        .collect(Collectors.toSet())));
         var healing = new Heartbeat.Healing(
                 RecoveryPolicy.GUARDED,
                 Optional.of(Action.FORCE),
@@ -291,6 +295,9 @@ class PeerCodecTest {
                 Optional.of(new AddressReport.ClientPaths(ports, ports, Optional.of(60_000))),
                 Collections.nCopies(1000, new AddressReport.UpdatingPort(name, 60_000)),
                 Collections.nCopies(AddressReport.MAX_PORT_PROBES, probe),
-                overlay);
+                overlay,
+                Optional.of(IntStream.range(0, AddressReport.MAX_GOSSIP_PEERS)
+                        .mapToObj(number -> address + number)
+                        .collect(Collectors.toSet())));
     }
 }

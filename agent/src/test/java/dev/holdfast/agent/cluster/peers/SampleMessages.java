@@ -3,6 +3,7 @@ package dev.holdfast.agent.cluster.peers;
 import dev.holdfast.swarm.core.cluster.Claimant;
 import dev.holdfast.swarm.core.cluster.DataLocation;
 import dev.holdfast.swarm.core.cluster.Endpoint;
+import dev.holdfast.swarm.core.cluster.LocalVolume;
 import dev.holdfast.swarm.core.cluster.OverlayOutcome;
 import dev.holdfast.swarm.core.cluster.PortOutcome;
 import dev.holdfast.swarm.core.cluster.RecoveryLosses;
@@ -55,6 +56,7 @@ final class SampleMessages {
                 /* witnesses= */ Set.of("gateway"),
                 /* cutOff= */ Set.of("cube03"),
                 /* masters= */ Set.of("cube01"));
+        var order = new PeerRequest.Maintain("cube02", /* on= */ true, /* force= */ true, /* nonce= */ 42, "proof");
         return List.of(
                 new PeerRequest.Report(report()),
                 new PeerRequest.Leaving(),
@@ -73,7 +75,12 @@ final class SampleMessages {
                 new PeerRequest.Members(memberList(), Set.of("token-id")),
                 new PeerRequest.Settings(),
                 new PeerRequest.Join("cube01", memberDetails()),
-                new PeerRequest.WhatIf(loss, /* master= */ true, Optional.of("cube01")));
+                new PeerRequest.WhatIf(loss, /* master= */ true, Optional.of("cube01")),
+                new PeerRequest.StepForward(List.of("VI_1")),
+                new PeerRequest.HandOver("VI_1"),
+                order,
+                new PeerRequest.Confirm(order),
+                new PeerRequest.Images(Set.of("shop:latest")));
     }
 
     /** Returns all replies except {@link PeerReply.NoAnswer}, which is never sent. */
@@ -103,7 +110,9 @@ final class SampleMessages {
                         /* delay= */ Optional.of(Reason.AUTOLOCK),
                         /* delegate= */ Optional.of("cube02"),
                         Optional.of("it would start locked"),
-                        Optional.of(new RecoveryLosses(List.of("anon"), Optional.of(List.of("scratch"))))));
+                        Optional.of(new RecoveryLosses(List.of("anon"), Optional.of(List.of("scratch"))))),
+                new PeerReply.Maintained(/* saved= */ true),
+                new PeerReply.Images(Set.of("shop:latest")));
     }
 
     static Heartbeat report() {
@@ -121,7 +130,8 @@ final class SampleMessages {
                 Optional.of(Map.of("service-id", DataLocation.SHARED)),
                 Set.of(new SharedVolume("service-id", "0123456789ab", SharedVolume.State.OVERLAPPING)),
                 Set.of("task-id"),
-                /* standaloneData= */ Optional.of(Set.of("data-key")));
+                /* standaloneData= */ Optional.of(Set.of("data-key")),
+                Optional.of(Set.of(new LocalVolume("service-id", "1f2e", EPOCH_SECOND, /* createdForTask= */ true))));
         return new Heartbeat("cube01", /* master= */ true, swarm, containers, healing(), addressReport());
     }
 
@@ -157,7 +167,8 @@ final class SampleMessages {
                 Optional.of(new AddressReport.ClientPaths(ports, ports, Optional.of(4789))),
                 List.of(new AddressReport.UpdatingPort("cube02", 80)),
                 List.of(probe),
-                Map.of("cube02", OverlayOutcome.LOST));
+                Map.of("cube02", OverlayOutcome.LOST),
+                Optional.of(Set.of(HOST_ADDRESS)));
     }
 
     static MemberList memberList() {

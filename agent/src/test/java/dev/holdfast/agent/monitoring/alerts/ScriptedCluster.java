@@ -665,7 +665,8 @@ public final class ScriptedCluster {
                     List.of());
             report = HostReport.of(
                     status,
-                    new HostReport.Network(List.of(node.address), Map.of("eth0", List.of(node.address + "/24"))));
+                    new HostReport.Network(
+                            List.of(node.address), Map.of("eth0", List.of(node.address + "/24")), Optional.empty()));
             if (lacksMeasurement) {
                 Finding note = Finding.of(FindingCode.CHECK_PENDING, Finding.SWARM);
                 JsonNode tree = JsonCodec.toTree(report);

@@ -593,7 +593,10 @@ public final class ScriptedSwarm {
                                         false,
                                         DataLocation.NONE,
                                         /* hasAnonymousVolume= */ false,
-                                        /* ready= */ true))
+                                        /* ready= */ true,
+                                        /* pausedPorts= */ List.of(),
+                                        /* volumes= */ List.of(),
+                                        /* misplacedMount= */ Optional.empty()))
                                 .toList());
                     case Query.ListClaimants _ -> new ApiReply.Ok<>(self.claimants);
                     case Query.CheckStandaloneContainers _ -> List.of();

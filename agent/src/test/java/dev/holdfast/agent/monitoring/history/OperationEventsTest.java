@@ -211,7 +211,8 @@ class OperationEventsTest {
                         tasks,
                         empty.nodeRoles(),
                         empty.loadBalancerGossip(),
-                        empty.proxies()));
+                        empty.proxies(),
+                        Optional.empty()));
     }
 
     private static TaskMap.Service pinnedService(String name) {

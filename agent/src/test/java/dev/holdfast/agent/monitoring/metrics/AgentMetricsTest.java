@@ -180,7 +180,8 @@ class AgentMetricsTest {
     @Test
     void roundTripsReportThroughFullAndBriefJson() throws IOException {
         HostReport report = HostReport.of(
-                SampleAgentSnapshot.withAllMetrics(), new HostReport.Network(List.of("10.0.0.1"), Map.of()));
+                SampleAgentSnapshot.withAllMetrics(),
+                new HostReport.Network(List.of("10.0.0.1"), Map.of(), Optional.empty()));
         assertThat(JsonCodec.read(JsonCodec.write(report), HostReport.class)).isEqualTo(report);
         assertThat(ReportCodec.readPeerReport("b", ReportCodec.writeForPeer(report, /* brief= */ true))
                         .vrrp()

@@ -83,7 +83,7 @@ public final class SampleReports {
                         /* httpOpen= */ true,
                         Map.of(HttpRefusal.SLOW_READER.label(), 5L),
                         List.of("history"))),
-                new HostReport.Network(List.of("10.0.0.1"), Map.of("eth0", List.of("10.0.0.1/24"))));
+                new HostReport.Network(List.of("10.0.0.1"), Map.of("eth0", List.of("10.0.0.1/24")), Optional.empty()));
     }
 
     /** Returns a report without any optional value, to show how each absent value is written. */

@@ -22,17 +22,19 @@ import dev.holdfast.swarm.core.world.traffic.AddressTracking.PortStatus;
 import dev.holdfast.swarm.core.world.traffic.Measurements;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.stream.Collectors;
 
 /**
  * Rates how well this host can serve each VIP, so that VRRP moves a VIP to a host that answers its clients. The rating
  * depends on the containers that claim the VIP ({@link AddressClaims}), on the overlay networks
- * ({@link OverlayRanking}), and on the published ports ({@link PortRanking}).
+ * ({@link OverlayRanking} and {@link GossipRanking}), and on the published ports ({@link PortRanking}).
  *
  * <p>The reconciler evaluates the policy in every round. The policy changes nothing in Docker, so it also works on
  * workers and without a quorum.
@@ -68,15 +70,19 @@ public final class AddressPolicy {
 
     private static final Duration FAST_POLL_INTERVAL = Duration.ofSeconds(2);
 
+    private static final String ISOLATED = "it is isolated from the overlay networks";
+
     private final World world;
     private final AddressClaims claims;
     private final StandaloneProxies proxies;
     private final PortRanking ports;
     private final Map<String, AddressReport> peers;
+    private final Optional<Set<String>> gossipPeers;
 
     private AddressPolicy(World world) {
         this.world = world;
         this.peers = Measurements.peerReports(world);
+        this.gossipPeers = GossipRanking.localPeers(world);
         this.claims = new AddressClaims(world);
         this.proxies = new StandaloneProxies(world, claims.containers());
         this.ports = new PortRanking(world, probedPeers(world));
@@ -127,6 +133,7 @@ public final class AddressPolicy {
         List<PollRequest> requests = new ArrayList<>(ClaimPolling.pollRequests(world));
         PortRanking.pollRequest(world, probedPeers(world)).ifPresent(requests::add);
         OverlayRanking.pollRequest(world).ifPresent(requests::add);
+        GossipRanking.pollRequest(world).ifPresent(requests::add);
         // The track.swarm check changes state after a number of polls, so faster polling detects a drain sooner.
         if (ClaimPolling.hasRecentEvent(world, Query.EventType.NODE, FAST_POLL_WINDOW)) {
             requests.add(new PollRequest(new Query.PollDocker(), FAST_POLL_INTERVAL));
@@ -158,7 +165,8 @@ public final class AddressPolicy {
                                 Optional.empty(),
                                 List.of(),
                                 List.of(),
-                                Map.of()));
+                                Map.of(),
+                                /* gossipPeers= */ Optional.empty()));
             }
         }
         return peers;
@@ -187,7 +195,8 @@ public final class AddressPolicy {
                         ports.paths(),
                         ServicePorts.updating(world),
                         ports.localProbeResults(),
-                        OverlayRanking.localResults(world)));
+                        OverlayRanking.localResults(world),
+                        gossipPeers));
     }
 
     private Assessment initialAssessment() {
@@ -223,7 +232,7 @@ public final class AddressPolicy {
         PortStatus portStatus = ports.compareWithPeers(router, relevantPorts, state, previousAssessment.portStatus());
         Verdict verdict = rateByContainers(router, state, claimedPorts, lastClaimed.isPresent(), previousAssessment)
                 .or(() -> rateByGossip(router))
-                .or(() -> rateByOverlayPackets(router, relevantPorts.orElse(List.of()), lastClaimed.isPresent()))
+                .or(() -> rateByKnownFaults(router, relevantPorts.orElse(List.of()), lastClaimed.isPresent()))
                 .orElseGet(() -> rateByPorts(router, portStatus));
         // The agent starts a handover whenever lastHandover changes.
         Optional<Timestamp> lastHandover = previousAssessment.lastHandover();
@@ -308,34 +317,42 @@ public final class AddressPolicy {
                 || ports.hasBetterPortsThan(recoveringManager.get().agent(), router, clusterPorts)) {
             return Optional.empty();
         }
-        return Optional.of(
-                new Verdict(Fitness.OUTDONE, "it is isolated from the overlay networks", /* handOver= */ true));
+        return Optional.of(new Verdict(Fitness.OUTDONE, ISOLATED, /* handOver= */ true));
     }
 
     /**
-     * Lowers the rating of a host that loses overlay packets, provided that a peer with a healthier overlay network
-     * could take over the VIP, with a container and ports that are no worse. If there are no ports or claims to
-     * compare, the rating stays, because there is no evidence that the peer would serve clients any better.
+     * Lowers the rating of a host whose ports accept connections that it cannot serve, provided that a peer without the
+     * fault could take over the VIP. If there are no ports or claims to compare, the rating stays, because there is no
+     * evidence that the peer would serve clients any better.
      */
-    private Optional<Verdict> rateByOverlayPackets(Router router, List<Integer> relevantPorts, boolean claimed) {
+    private Optional<Verdict> rateByKnownFaults(Router router, List<Integer> relevantPorts, boolean claimed) {
+        if (!claimed && relevantPorts.isEmpty()) {
+            return Optional.empty();
+        }
         AddressReport local = world.addressTracking().report();
         boolean losesPackets = local.overlayProbes().containsValue(OverlayOutcome.LOST);
-        boolean canCompare = claimed || !relevantPorts.isEmpty();
-        boolean outdone = losesPackets
-                && canCompare
-                && peers.entrySet().stream().anyMatch(peer -> {
-                    AddressReport remote = peer.getValue();
-                    boolean peerHasWorseContainer =
-                            local.claimStateFor(router.address()).isBetterThan(remote.claimStateFor(router.address()));
-                    return remote.roleFor(router.address()).isCandidate()
-                            && !peerHasWorseContainer
-                            && !ports.hasBetterPortsThan(peer.getKey(), router, relevantPorts)
-                            && OverlayRanking.isBetterThanThisHost(peer.getKey(), world);
-                });
-        return outdone
-                ? Optional.of(new Verdict(
-                        Fitness.OUTDONE, "its overlay network traffic is being dropped", /* handOver= */ true))
-                : Optional.empty();
+        boolean isPaused =
+                world.containers().stream().anyMatch(task -> !Collections.disjoint(task.pausedPorts(), relevantPorts));
+        for (Map.Entry<String, AddressReport> peer : peers.entrySet()) {
+            String fault;
+            if (isPaused) {
+                fault = "its container is paused";
+            } else if (losesPackets && OverlayRanking.isBetterThanThisHost(peer.getKey(), world)) {
+                fault = "its overlay network traffic is being dropped";
+            } else if (GossipRanking.isBetter(peer.getValue().gossipPeers(), gossipPeers)) {
+                fault = ISOLATED;
+            } else {
+                continue;
+            }
+            boolean peerHasWorseContainer = local.claimStateFor(router.address())
+                    .isBetterThan(peer.getValue().claimStateFor(router.address()));
+            if (peer.getValue().roleFor(router.address()).isCandidate()
+                    && !peerHasWorseContainer
+                    && !ports.hasBetterPortsThan(peer.getKey(), router, relevantPorts)) {
+                return Optional.of(new Verdict(Fitness.OUTDONE, fault, /* handOver= */ true));
+            }
+        }
+        return Optional.empty();
     }
 
     /** Returns whether this host is MASTER, and no other host could take the VIP. */

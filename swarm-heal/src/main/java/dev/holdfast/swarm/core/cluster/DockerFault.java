@@ -19,6 +19,18 @@ public enum DockerFault {
      */
     RAFT_STATE_DAMAGED("crc mismatch|irreparable wal error|wal error cannot be repaired|is out of range \\[lastindex"
             + "|raft log corrupted|/wal\\.\\S+\\("),
+    /** The database of this host's own networks and endpoints is corrupt. */
+    NETWORK_DATABASE_DAMAGED(
+            "in bbolt.*(libnetwork|libkv)|network controller.*" + DockerFault.BAD_DATABASE,
+            "network/files/local-kv.db"),
+    /** The database of the volumes' labels and drivers is corrupt. The volumes themselves are not in it. */
+    VOLUME_DATABASE_DAMAGED(
+            "in bbolt.*volume/service|volume store metadata.*" + DockerFault.BAD_DATABASE, "volumes/metadata.db"),
+    /** One of the databases of the build cache is corrupt. */
+    BUILD_CACHE_DAMAGED("in bbolt.*(builder-next|buildkit)|buildkit.*" + DockerFault.BAD_DATABASE, "buildkit"),
+    /** The node's copy of its assigned tasks is corrupt. If Docker survives that, the error of its node names no file. */
+    TASK_DATABASE_DAMAGED(
+            "in bbolt.*swarmkit|(reports an error|no node ID): " + DockerFault.BAD_DATABASE, "swarm/worker/tasks.db"),
     /** The leader can't connect to the address that this node advertises. */
     ADDRESS_NOT_REACHED("using its advertised address"),
     /** The node can't listen on its address. */
@@ -38,12 +50,28 @@ public enum DockerFault {
      * Docker reports the state {@code active} but no node ID. This fault has no error message, so its pattern never
      * matches.
      */
-    NODE_LOST("(?!)");
+    NODE_LOST("(?!)"),
+    /** The daemon has crashed or failed to start, for a reason that is not known. Only its log shows this. */
+    CRASHED("(?!)");
+
+    /** The errors of bbolt, the library behind Docker's databases, for a file that it cannot open. */
+    private static final String BAD_DATABASE = "(invalid database|checksum error|version mismatch|file size too small)";
 
     private final Pattern messages;
+    private final Optional<String> damagedFile;
 
     DockerFault(String messages) {
+        this(messages, "");
+    }
+
+    DockerFault(String messages, String damagedFile) {
         this.messages = Pattern.compile(messages, Pattern.CASE_INSENSITIVE);
+        this.damagedFile = Optional.of(damagedFile).filter(file -> !file.isEmpty());
+    }
+
+    /** Returns the path in Docker's data root that has to be moved aside, after which Docker recreates it. */
+    public Optional<String> damagedFile() {
+        return damagedFile;
     }
 
     /** Returns the fault that an error message of Docker indicates. */

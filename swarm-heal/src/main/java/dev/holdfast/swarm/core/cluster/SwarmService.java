@@ -17,7 +17,7 @@ import java.util.stream.Stream;
  * data. Without a pin, Swarm would restart the service on another host with an empty volume.
  *
  * @param id the Swarm service ID
- * @param labels the service's {@code holdfast.*} labels, and the {@link #CLAIM_KEY} and {@link #DATA_KEY} entries
+ * @param labels the service's {@code holdfast.*} labels, and the {@link #CLAIM_KEY}, {@link #DATA_KEY} and {@link #IMAGE_KEY} entries
  * @param ports the published ports
  * @param version the Raft index of the service's last change
  * @param updating whether an update is in progress or paused
@@ -53,6 +53,12 @@ public record SwarmService(
      */
     public static final String UNSAVED_LABEL = "holdfast.add-to-stack-file";
 
+    /**
+     * The label with which an operator accepts that the service runs on new volumes. Its value lists their creation
+     * times, so that a later loss is reported again.
+     */
+    public static final String ACCEPT_LABEL = "holdfast.accept-volume";
+
     /** A constraint that every node meets. Holdfast adds it for some seconds, so that Swarm replaces pending tasks. */
     public static final String REQUEUE_CONSTRAINT = "node.id!=holdfast-requeue";
 
@@ -66,6 +72,9 @@ public record SwarmService(
 
     /** The key under which {@link #labels} stores the comma-separated {@link #dataKey}s of the service's mounts. */
     public static final String DATA_KEY = "mounts:data";
+
+    /** The key under which {@link #labels} stores the {@link #unresolvedImage}. */
+    public static final String IMAGE_KEY = "container:image";
 
     public SwarmService {
         labels = Map.copyOf(labels);
@@ -145,6 +154,14 @@ public record SwarmService(
         return Optional.ofNullable(labels.get(CLAIM_KEY));
     }
 
+    /**
+     * Returns the image's name and tag if the spec has no digest for it. Docker adds one whenever it finds the image in
+     * a registry, so such an image may exist only on the host where it was built.
+     */
+    public Optional<String> unresolvedImage() {
+        return Optional.ofNullable(labels.get(IMAGE_KEY));
+    }
+
     /** Returns a short hash of a volume's name or a host path, with which agents compare the data that they use. */
     public static String dataKey(String source) {
         // Docker removes a trailing slash from the path of a container's mount, but not from a service's.
@@ -220,9 +237,18 @@ public record SwarmService(
 
     /** Returns whether an operator has abandoned the service's data on the host. */
     public boolean isDataAbandonedOn(String host) {
-        String hosts = labels.get(ABANDON_LABEL);
-        return hosts != null
-                && Stream.of(hosts.split(",", -1)).map(String::strip).anyMatch(host::equals);
+        return labelLists(ABANDON_LABEL, host);
+    }
+
+    /** Returns whether an operator has accepted the {@link LocalVolume} that was created at this time. */
+    public boolean acceptsVolumeCreatedAt(long epochSecond) {
+        return labelLists(ACCEPT_LABEL, Long.toString(epochSecond));
+    }
+
+    private boolean labelLists(String label, String item) {
+        String items = labels.get(label);
+        return items != null
+                && Stream.of(items.split(",", -1)).map(String::strip).anyMatch(item::equals);
     }
 
     /**

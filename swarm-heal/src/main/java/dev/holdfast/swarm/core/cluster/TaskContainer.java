@@ -2,6 +2,7 @@ package dev.holdfast.swarm.core.cluster;
 
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.BinaryOperator;
 import java.util.stream.Collectors;
@@ -17,6 +18,7 @@ import java.util.stream.Collectors;
  * @param data where the container's mounts store their data
  * @param hasAnonymousVolume whether the container has an anonymous volume, which Docker deletes together with it
  * @param ready whether the container is passing its health check, or has none
+ * @param pausedPorts the ports that the container publishes in host mode, if it is paused. They still accept connections
  */
 public record TaskContainer(
         String containerId,
@@ -27,7 +29,10 @@ public record TaskContainer(
         boolean paused,
         DataLocation data,
         boolean hasAnonymousVolume,
-        boolean ready) {
+        boolean ready,
+        List<Integer> pausedPorts,
+        List<LocalVolume> volumes,
+        Optional<MisplacedMount> misplacedMount) {
 
     /** Returns the IDs of the tasks whose containers are not {@link #ready}. */
     public static Set<String> unreadyTaskIds(List<TaskContainer> containers) {
@@ -43,6 +48,11 @@ public record TaskContainer(
                 .filter(task -> task.data() != DataLocation.NONE)
                 .collect(Collectors.toMap(
                         TaskContainer::serviceId, TaskContainer::data, BinaryOperator.maxBy(DataLocation::compareTo)));
+    }
+
+    /** Returns the named volumes that the containers use on this host's disks. */
+    public static Set<LocalVolume> volumesOf(List<TaskContainer> containers) {
+        return containers.stream().flatMap(task -> task.volumes().stream()).collect(Collectors.toSet());
     }
 
     /** Returns the IDs of the services to which the containers belong. */

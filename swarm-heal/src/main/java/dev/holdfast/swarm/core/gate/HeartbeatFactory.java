@@ -87,7 +87,8 @@ public final class HeartbeatFactory {
                 isContainerListOverdue(world) ? Optional.empty() : containers.map(TaskContainer::dataByService),
                 world.sharedVolumes().keySet(),
                 TaskContainer.unreadyTaskIds(world.containers()),
-                world.successfulResult(new Query.ListStandaloneData()));
+                world.successfulResult(new Query.ListStandaloneData()),
+                containers.map(TaskContainer::volumesOf));
     }
 
     /**

@@ -8,6 +8,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
@@ -22,6 +23,7 @@ import java.util.stream.Stream;
  * @param updatingPorts the ports that an update is taking out of service; known only with a Swarm leader
  * @param portProbes the results of this host's probes of ports
  * @param overlayProbes the results of this host's tests of the overlay, by the name of the other agent
+ * @param gossipPeers the addresses of the nodes whose tasks this host can find, including its own, if that is known
  */
 public record AddressReport(
         List<Router> routers,
@@ -30,10 +32,18 @@ public record AddressReport(
         Optional<ClientPaths> paths,
         List<UpdatingPort> updatingPorts,
         List<PortProbeResult> portProbes,
-        Map<String, OverlayOutcome> overlayProbes) {
+        Map<String, OverlayOutcome> overlayProbes,
+        Optional<Set<String>> gossipPeers) {
     /** The report of an agent that does not monitor Docker. */
-    public static final AddressReport EMPTY =
-            new AddressReport(List.of(), List.of(), WebPorts.NONE, Optional.empty(), List.of(), List.of(), Map.of());
+    public static final AddressReport EMPTY = new AddressReport(
+            List.of(),
+            List.of(),
+            WebPorts.NONE,
+            Optional.empty(),
+            List.of(),
+            List.of(),
+            Map.of(),
+            /* gossipPeers= */ Optional.empty());
     /** The maximum number of routers, and of claims. */
     public static final int MAX_ADDRESSES = 64;
     /** The maximum number of ports that are considered for one VIP. */
@@ -45,11 +55,15 @@ public record AddressReport(
     /** The maximum number of hosts with which one host tests the overlay. */
     public static final int MAX_OVERLAY_PROBES = 16;
 
+    /** The size of the largest Swarm in which hosts are compared by their gossip. */
+    public static final int MAX_GOSSIP_PEERS = 32;
+
     public AddressReport {
         routers = routers.stream().limit(MAX_ADDRESSES).toList();
         claims = claims.stream().limit(MAX_ADDRESSES).toList();
         updatingPorts = updatingPorts.stream().limit(MAX_PORTS).toList();
         portProbes = portProbes.stream().limit(MAX_PORT_PROBES).toList();
+        gossipPeers = gossipPeers.filter(peers -> peers.size() <= MAX_GOSSIP_PEERS);
     }
 
     /** Returns the lowest {@value #MAX_PORTS} distinct valid ports, in ascending order. */

@@ -1,6 +1,7 @@
 package dev.holdfast.swarm.core.peer;
 
 import dev.holdfast.swarm.core.cluster.DataLocation;
+import dev.holdfast.swarm.core.cluster.LocalVolume;
 import dev.holdfast.swarm.core.cluster.SharedVolume;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmState;
@@ -75,15 +76,17 @@ public record Heartbeat(
      * @param unreadyTasks the IDs of the tasks whose containers have a health check and are not passing it
      * @param standaloneData the {@linkplain SwarmService#dataKey keys} of the local data that the running standalone
      *     containers can write to, if that is known
+     * @param volumes the named volumes that the task containers use on local disks, if that is known
      */
     public record Containers(
             Optional<Set<String>> runningServices,
             Optional<Map<String, DataLocation>> dataLocations,
             Set<SharedVolume> sharedVolumes,
             Set<String> unreadyTasks,
-            Optional<Set<String>> standaloneData) {
-        public static final Containers EMPTY =
-                new Containers(Optional.empty(), Optional.empty(), Set.of(), Set.of(), Optional.empty());
+            Optional<Set<String>> standaloneData,
+            Optional<Set<LocalVolume>> volumes) {
+        public static final Containers EMPTY = new Containers(
+                Optional.empty(), Optional.empty(), Set.of(), Set.of(), Optional.empty(), Optional.empty());
         public static final int MAX_SERVICES = 200;
         public static final int MAX_DATA_LOCATIONS = 60;
         private static final int MAX_SHARED_VOLUMES = 20;
@@ -100,6 +103,10 @@ public record Heartbeat(
             unreadyTasks =
                     unreadyTasks.stream().sorted().limit(MAX_UNREADY_TASKS).collect(Collectors.toSet());
             standaloneData = standaloneData.filter(keys -> keys.size() <= MAX_STANDALONE_DATA);
+            volumes = volumes.map(all -> all.stream()
+                    .sorted(Comparator.comparing(LocalVolume::serviceId).thenComparing(LocalVolume::key))
+                    .limit(MAX_DATA_LOCATIONS)
+                    .collect(Collectors.toSet()));
         }
 
         /** Limits the number of entries, dropping shared data before local data. */

@@ -51,6 +51,12 @@ public sealed interface PeerReply {
     /** No valid reply arrived. The caller creates this value locally; it is never sent. */
     record NoAnswer(String detail) implements PeerReply {}
 
+    /** The peer has changed its maintenance mode. Unless it has {@code saved} the mode, a restart ends it. */
+    record Maintained(boolean saved) implements PeerReply {}
+
+    /** Those of the requested images that the peer has. */
+    record Images(Set<String> names) implements PeerReply {}
+
     // Quorum recovery and rejoining the Swarm.
 
     /** The state that agents exchange every second, on which self-healing decisions are based. */

@@ -99,6 +99,27 @@ public sealed interface PeerRequest {
      */
     record Members(MemberList members, Set<String> tokenIds) implements PeerRequest {}
 
+    /** Asks the peer to win the next election of these VRRP instances, because an operator is handing them over to it. */
+    record StepForward(List<String> instances) implements PeerRequest {}
+
+    /** Asks the peer to hand over a VRRP instance of which it is MASTER. */
+    record HandOver(String instance) implements PeerRequest {}
+
+    /**
+     * A manager's order to turn the peer's maintenance mode on or off. The reply is {@link PeerReply.Maintained}.
+     *
+     * @param host the peer's name
+     * @param nonce a random value that identifies the order
+     * @param proof an HMAC of the other components, keyed with the manager join token
+     */
+    record Maintain(String host, boolean on, boolean force, long nonce, String proof) implements PeerRequest {}
+
+    /** Asks the peer whether it has just sent this order, so that nobody can replay one, or send one in its name. */
+    record Confirm(Maintain order) implements PeerRequest {}
+
+    /** Asks which of these images the peer's Docker daemon has. The reply is {@link PeerReply.Images}. */
+    record Images(Set<String> names) implements PeerRequest {}
+
     /** Requests the configuration for a new host. The reply is {@link PeerReply.Settings}. */
     record Settings() implements PeerRequest {}
 

@@ -17,6 +17,7 @@ import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.core.world.nodes.KnownPeers;
 import dev.holdfast.swarm.core.world.queries.Query;
 import dev.holdfast.swarm.core.world.traffic.Measurements;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -36,6 +37,12 @@ public final class NetworkCheck {
 
     private static final String NO_GOSSIP =
             "Docker has no gossip on this node, so it cannot resolve or reach tasks on other nodes; restart Docker on this node";
+
+    /**
+     * Time after which a closed gossip port is a fault. In measurements, Docker opened the port within 12 s or not at
+     * all.
+     */
+    private static final Duration GOSSIP_PORT_TIMEOUT = Duration.ofSeconds(30);
 
     private NetworkCheck() {}
 
@@ -116,6 +123,28 @@ public final class NetworkCheck {
             checks.addAll(checkGossipPeers(snapshot, overlay, world.gossipWith(overlay.peers()), reachableNodeIds));
         }
         return List.copyOf(checks);
+    }
+
+    /** Returns whether this node cannot reach the tasks on other nodes until its Docker daemon is restarted. */
+    public static boolean isOwnOverlayDown(World world) {
+        if (isGossipPortClosed(world) || world.transientState().droppedFromGossip()) {
+            return true;
+        }
+        return world.successfulResult(new Query.InspectOverlay())
+                .filter(overlay -> overlay.lacksGossip()
+                        || !world.persistentState()
+                                .loadBalancerGossip()
+                                .findStale(overlay)
+                                .isEmpty())
+                .isPresent();
+    }
+
+    /** Returns whether Docker has not opened its gossip port in time. */
+    static boolean isGossipPortClosed(World world) {
+        return world.queryResults()
+                .get(new Query.CheckGossipPort())
+                .filter(open -> !open.value() && open.wasUnchangedFor(GOSSIP_PORT_TIMEOUT))
+                .isPresent();
     }
 
     /** Returns a fault if this node is a worker whose Docker daemon has removed itself from the gossip. */

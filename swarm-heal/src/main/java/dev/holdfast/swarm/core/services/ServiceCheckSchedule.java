@@ -79,7 +79,7 @@ public final class ServiceCheckSchedule {
         // The checks pause after a change of the nodes. The result of a query that is no longer polled is discarded,
         // so the pause also removes the results from before the change.
         boolean settled = nodesStableFor.compareTo(SETTLE_TIME) >= 0;
-        if (snapshot == null || settled) {
+        if (checksGossip(world)) {
             requests.add(new PollRequest(
                     new Query.ListGossipPeers(), snapshot == null ? GOSSIP_INTERVAL : MANAGER_GOSSIP_INTERVAL));
             requests.add(new PollRequest(new Query.CheckStandaloneContainers(), containerInterval(world)));
@@ -90,6 +90,15 @@ public final class ServiceCheckSchedule {
                     query -> requests.add(new PollRequest(query, isOutdated(query, world) ? FAST_INTERVAL : interval)));
         }
         return List.copyOf(requests);
+    }
+
+    /** Returns whether the gossip peers are being polled, which a manager suspends after a change of the nodes. */
+    public static boolean checksGossip(World world) {
+        Timestamp nodesChangedAt =
+                world.transientState().stableSince().readyNodes().unchangedSince();
+        return world.docker().is(SwarmState.WORKER)
+                || (world.docker().snapshotWithLeader().isPresent()
+                        && nodesChangedAt.hasReachedAge(SETTLE_TIME, world.now()));
     }
 
     /**

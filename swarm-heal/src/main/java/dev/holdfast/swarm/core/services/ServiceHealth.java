@@ -38,12 +38,6 @@ import java.util.stream.Stream;
 public record ServiceHealth(
         int services, List<CheckResult> faults, List<String> notChecked, List<CheckResult> unusedPorts) {
 
-    /**
-     * Time after which a closed gossip port is a fault. In measurements, Docker opened the port within 12 s or not at
-     * all.
-     */
-    private static final Duration GOSSIP_PORT_TIMEOUT = Duration.ofSeconds(30);
-
     private static final Derived<World, Optional<ServiceHealth>> LATEST = new Derived<>(ServiceHealth::derive);
 
     /** Time after which Docker's failure to list the services is a fault. */
@@ -66,11 +60,7 @@ public record ServiceHealth(
     }
 
     private static Optional<ServiceHealth> ofWorker(World world, SwarmSnapshot snapshot) {
-        boolean portStaysClosed = world.queryResults()
-                .get(new Query.CheckGossipPort())
-                .filter(open -> !open.value() && open.wasUnchangedFor(GOSSIP_PORT_TIMEOUT))
-                .isPresent();
-        Optional<CheckResult> gossip = portStaysClosed
+        Optional<CheckResult> gossip = NetworkCheck.isGossipPortClosed(world)
                 ? Optional.of(NetworkCheck.checkOwnGossipPort(snapshot, /* open= */ false))
                 : NetworkCheck.checkWorkersGossip(world, snapshot);
         Stream<CheckResult> duplicates = world.result(new Query.CheckStandaloneContainers()).orElse(List.of()).stream()

@@ -149,7 +149,8 @@ public record DryRun(World realWorld, HypotheticalLoss loss, World world) {
                 actual.containers().dataLocations(),
                 Set.of(),
                 /* unreadyTasks= */ Set.of(),
-                /* standaloneData= */ Optional.empty());
+                /* standaloneData= */ Optional.empty(),
+                /* volumes= */ Optional.empty());
         Heartbeat.Healing healing = new Heartbeat.Healing(
                 actual.healing().policy(),
                 /* intent= */ Optional.empty(),

@@ -12,6 +12,7 @@ import dev.holdfast.swarm.core.world.leader.RaftState;
 import dev.holdfast.swarm.core.world.nodes.KnownManagers;
 import dev.holdfast.swarm.core.world.nodes.NodeRoles;
 import dev.holdfast.swarm.core.world.queries.Query;
+import dev.holdfast.swarm.core.world.services.KnownVolumes;
 import dev.holdfast.swarm.core.world.services.TaskMap;
 import dev.holdfast.swarm.core.world.traffic.LoadBalancerGossip;
 import java.util.List;
@@ -36,6 +37,7 @@ import java.util.Optional;
  * @param loadBalancerGossip which of this node's overlay load balancers the other nodes have forgotten because of a
  *     forced recovery
  * @param proxies see {@link World#standaloneProxies}
+ * @param knownVolumes empty until this host has listed the Swarm's services
  */
 public record PersistentState(
         boolean everInSwarm,
@@ -48,7 +50,8 @@ public record PersistentState(
         NodeRoles nodeRoles,
         LoadBalancerGossip loadBalancerGossip,
 
-        List<String> proxies) {
+        List<String> proxies,
+        Optional<KnownVolumes> knownVolumes) {
 
     public static final PersistentState INITIAL = new PersistentState(
             /* everInSwarm= */ false,
@@ -60,7 +63,8 @@ public record PersistentState(
             TaskMap.EMPTY,
             NodeRoles.INITIAL,
             LoadBalancerGossip.EMPTY,
-            List.of());
+            List.of(),
+            Optional.empty());
 
     /**
      * Returns the state after an observation. Only query results change the state, and only once Docker has been
@@ -88,6 +92,7 @@ public record PersistentState(
         if (newForce.isPresent() && ForeignForceDetector.mayBeOwnForce(previousEpoch, world)) {
             newForce = Optional.empty();
         }
+        TaskMap nextTaskMap = taskMap.update(completed.query(), world);
         PersistentState next = new PersistentState(
                 everInSwarm || inSwarm,
                 poll.get().value().dataFolder().orElse(dataFolder),
@@ -97,10 +102,11 @@ public record PersistentState(
                 isPoll ? newForce.or(() -> ForeignForceDetector.findLatest(foreignForce, world)) : foreignForce,
                 // The remaining components depend on other queries too, and select the relevant results themselves.
                 oneWayPartition.update(observation, world),
-                taskMap.update(completed.query(), world),
+                nextTaskMap,
                 nodeRoles.update(completed, snapshot, world),
                 loadBalancerGossip.update(observation, world),
-                world.standaloneProxies());
+                world.standaloneProxies(),
+                KnownVolumes.update(knownVolumes, completed.query(), nextTaskMap, world));
         // Every reconciliation round compares this state with the saved one, which is fastest if both are the same
         // instance. Reusing the instance is only an optimization, and takes a comparison itself, so it is tried only
         // after a poll.

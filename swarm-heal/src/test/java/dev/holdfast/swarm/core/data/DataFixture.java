@@ -206,7 +206,10 @@ public final class DataFixture {
                 /* paused= */ false,
                 /* data= */ DataLocation.NONE,
                 /* hasAnonymousVolume= */ unnamedVolume && task.serviceId().equals(serviceId),
-                /* ready= */ true);
+                /* ready= */ true,
+                /* pausedPorts= */ List.of(),
+                /* volumes= */ List.of(),
+                /* misplacedMount= */ Optional.empty());
     }
 
     /** Loses the leader and all other nodes. Also restarts the agent, so that only its persistent state remains. */
@@ -255,7 +258,8 @@ public final class DataFixture {
                                 ids -> ids.stream().collect(Collectors.toMap(id -> id, _ -> DataLocation.LOCAL))),
                         Set.of(),
                         /* unreadyTasks= */ Set.of(),
-                        /* standaloneData= */ Optional.empty()),
+                        /* standaloneData= */ Optional.empty(),
+                        /* volumes= */ Optional.empty()),
                 report.healing(),
                 report.serving()));
         return this;
@@ -268,7 +272,8 @@ public final class DataFixture {
                 Optional.of(Map.of()),
                 Set.of(),
                 /* unreadyTasks= */ Set.of(),
-                Optional.of(Set.of(SwarmService.dataKey(volume))));
+                Optional.of(Set.of(SwarmService.dataKey(volume))),
+                /* volumes= */ Optional.empty());
         return receiveReport(hostNumber, "m" + hostNumber, containers);
     }
 
@@ -284,7 +289,8 @@ public final class DataFixture {
                 /* dataLocations= */ Optional.empty(),
                 Set.of(),
                 /* unreadyTasks= */ Set.of(),
-                /* standaloneData= */ Optional.empty());
+                /* standaloneData= */ Optional.empty(),
+                /* volumes= */ Optional.empty());
         return receiveReport(hostNumber, nodeId, containers);
     }
 
@@ -295,7 +301,8 @@ public final class DataFixture {
                 Optional.of(Map.of("db", location)),
                 Set.of(),
                 /* unreadyTasks= */ Set.of(),
-                /* standaloneData= */ Optional.empty());
+                /* standaloneData= */ Optional.empty(),
+                /* volumes= */ Optional.empty());
         return receiveReport(hostNumber, "m" + hostNumber, containers);
     }
 

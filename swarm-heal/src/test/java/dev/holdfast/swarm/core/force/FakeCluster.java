@@ -553,7 +553,10 @@ public final class FakeCluster {
                 /* paused= */ false,
                 DataLocation.NONE,
                 /* hasAnonymousVolume= */ false,
-                /* ready= */ true);
+                /* ready= */ true,
+                /* pausedPorts= */ List.of(),
+                /* volumes= */ List.of(),
+                /* misplacedMount= */ Optional.empty());
     }
 
     /** Makes every manager that has a leader report "no leader". */

@@ -70,7 +70,8 @@ public abstract class NodeReturnFixture {
                 Optional.of(Map.of()),
                 Set.of(),
                 /* unreadyTasks= */ Set.of(),
-                /* standaloneData= */ Optional.empty());
+                /* standaloneData= */ Optional.empty(),
+                /* volumes= */ Optional.empty());
         host.builder.receiveReports(
                 new Heartbeat("a4", false, worker.swarm(), containers, worker.healing(), worker.serving()));
         return host;

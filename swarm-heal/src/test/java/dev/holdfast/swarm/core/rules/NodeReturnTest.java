@@ -488,7 +488,8 @@ class NodeReturnTest extends NodeReturnFixture {
                 Optional.empty(),
                 Set.of(),
                 /* unreadyTasks= */ Set.of(),
-                /* standaloneData= */ Optional.empty());
+                /* standaloneData= */ Optional.empty(),
+                /* volumes= */ Optional.empty());
         return asksForDrain(WorldBuilder.report(4, SwarmState.WORKER), containers);
     }
 

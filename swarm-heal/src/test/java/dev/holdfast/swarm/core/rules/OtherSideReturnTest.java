@@ -86,7 +86,8 @@ class OtherSideReturnTest {
                 Optional.of(Map.of()),
                 Set.of(),
                 /* unreadyTasks= */ Set.of(),
-                /* standaloneData= */ Optional.empty());
+                /* standaloneData= */ Optional.empty(),
+                /* volumes= */ Optional.empty());
         host.builder.receiveReports(
                 new Heartbeat(worker.agent(), false, worker.swarm(), containers, worker.healing(), worker.serving()));
     }

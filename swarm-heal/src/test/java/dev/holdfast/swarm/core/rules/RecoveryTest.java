@@ -566,7 +566,8 @@ class RecoveryTest {
                 /* dataLocations= */ Optional.empty(),
                 Set.of(),
                 /* unreadyTasks= */ Set.of(),
-                /* standaloneData= */ Optional.empty());
+                /* standaloneData= */ Optional.empty(),
+                /* volumes= */ Optional.empty());
         var healing = new Heartbeat.Healing(
                 RecoveryPolicy.GUARDED,
                 /* intent= */ Optional.empty(),

@@ -44,7 +44,10 @@ public final class RuleFixtures {
                 paused,
                 DataLocation.NONE,
                 /* hasAnonymousVolume= */ false,
-                /* ready= */ true);
+                /* ready= */ true,
+                /* pausedPorts= */ List.of(),
+                /* volumes= */ List.of(),
+                /* misplacedMount= */ Optional.empty());
     }
 
     static WorldBuilder worldWithoutServices() {

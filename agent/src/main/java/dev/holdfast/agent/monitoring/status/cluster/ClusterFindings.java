@@ -73,8 +73,7 @@ public final class ClusterFindings {
     }
 
     private void addReported(Host host) {
-        if (host.agent().reportsDifferentSwarm()
-                || host.swarm().filter(SwarmReport::hasNoSwarm).isPresent()) {
+        if (host.hasLeftSwarm()) {
             explainDifferentSwarm(host).ifPresent(findings::add);
         }
         host.status().stream()
@@ -87,6 +86,7 @@ public final class ClusterFindings {
                 .sorted(Comparator.comparing(Finding::severity))
                 .limit(HostReport.MAX_PROBLEMS)
                 .map(finding -> withAgentNames(host.attribute(finding), host))
+                .map(finding -> finding.with("peer", finding.value("mac").flatMap(this::findHostWithMac)))
                 .forEach(findings::add);
     }
 
@@ -133,6 +133,14 @@ public final class ClusterFindings {
                 .failingOn(finding.failsOn().stream()
                         .map(name -> toAgentName(name, reporter))
                         .toList());
+    }
+
+    private Optional<String> findHostWithMac(String mac) {
+        return presence.reports()
+                .filter(report ->
+                        report.network().macAddresses().orElse(List.of()).contains(mac))
+                .map(HostReport::node)
+                .findFirst();
     }
 
     /** Adds how Holdfast is installed on the host on which the remedy must run, so that its commands work there. */

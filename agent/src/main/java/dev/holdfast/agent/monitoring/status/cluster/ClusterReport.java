@@ -8,12 +8,14 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import dev.holdfast.agent.findings.Finding;
 import dev.holdfast.agent.findings.FindingCode;
+import dev.holdfast.agent.findings.Step;
 import dev.holdfast.agent.monitoring.status.host.HostReport;
 import dev.holdfast.agent.monitoring.status.host.InstanceReport;
 import dev.holdfast.agent.monitoring.status.host.ServiceList;
 import dev.holdfast.agent.monitoring.status.host.ServicesReport;
 import dev.holdfast.agent.monitoring.status.host.SwarmMembership;
 import dev.holdfast.agent.monitoring.status.host.SwarmReport;
+import dev.holdfast.agent.runtime.text.HostCommands;
 import dev.holdfast.agent.runtime.text.Printable;
 import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
@@ -376,6 +378,25 @@ public record ClusterReport(
                 .toList());
         describeStoppedServices().ifPresent(sentences::add);
         return sentences.isEmpty() ? Optional.empty() : Optional.of(String.join(" ", sentences));
+    }
+
+    /**
+     * Returns the commands with which a person can make the decision that a recovery is waiting for. Each is a line
+     * for the host that it is meant for. Other remedies are left out, because they depend on the steps around them.
+     */
+    @JsonProperty
+    public List<String> awaitedCommands() {
+        return findings()
+                .filter(finding -> finding.isProblem() && finding.isWaitingForPerson())
+                .flatMap(finding -> HostCommands.adapt(
+                        finding.steps().stream()
+                                .filter(step -> step.command().matches("sudo (holdfast heal|docker swarm unlock).*"))
+                                .map(step -> new Step("", step.command(), step.comment()).line())
+                                .toList(),
+                        finding)
+                        .stream())
+                .distinct()
+                .toList();
     }
 
     /**

@@ -150,6 +150,12 @@ public record Host(
         return swarm().isPresent() && swarm().get().is(state);
     }
 
+    /** Returns whether the host's agent reports that its Docker is in no Swarm, or in another one. */
+    boolean hasLeftSwarm() {
+        return agent.reportsDifferentSwarm()
+                || swarm().filter(SwarmReport::hasNoSwarm).isPresent();
+    }
+
     /** Returns whether the host is silent, and that is not planned. */
     public boolean isLost() {
         return liveness == Liveness.UNREACHABLE || liveness == Liveness.DOWN;

@@ -7,6 +7,7 @@ import dev.holdfast.agent.monitoring.status.host.ServicesReport;
 import dev.holdfast.agent.monitoring.status.host.SwarmReport;
 import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.swarm.core.cluster.Manager;
+import dev.holdfast.swarm.core.cluster.Quorum;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.reason.Reason;
@@ -122,6 +123,7 @@ final class QuorumFindings {
                 .with(
                         "degradedServices",
                         responsible.map(QuorumFindings::findDegradedServices).orElse(List.of()));
+        finding = withDepartures(finding, presence);
         Optional<Host> manualHost = presence.findHostAwaitingOperator();
         if (manualHost.isPresent()) {
             return finding.with("manualPolicyOn", manualHost.get().name())
@@ -134,6 +136,24 @@ final class QuorumFindings {
         Finding planned = withPlan(finding, responsible.get(), presence.now());
         // An obstacle gets a finding of its own from findObstacle(), which carries the remedy.
         return reportsObstacle(responsible.get()) ? planned : withAdvice(planned, responsible.get());
+    }
+
+    /** Names the managers that have left the Swarm, and says whether the others are too few to ever elect a leader. */
+    private static Finding withDepartures(Finding noLeader, Presence presence) {
+        if (presence.survivingManagers().isEmpty()) {
+            return noLeader;
+        }
+        Host survivor = chooseHostToForce(presence);
+        List<Manager> managers = survivor.swarm().orElseThrow().membership().managers();
+        List<Host> departed = presence.hostsWhere(host ->
+                host.hasLeftSwarm() && managers.stream().map(Manager::id).anyMatch(host::hasNode));
+        if (departed.isEmpty()) {
+            return noLeader;
+        }
+        return noLeader.with("leftHosts", departed.stream().map(Host::name).toList())
+                .with("hostsLost", true)
+                .with("cannotElect", !new Quorum(managers.size(), managers.size() - departed.size()).hasMajority())
+                .with("survivor", survivor.name());
     }
 
     /** Returns the hosts whose failure can cost the Swarm its leader, or all hosts if the managers are unknown. */

@@ -5,6 +5,7 @@ import dev.holdfast.agent.monitoring.status.host.SwarmReport;
 import dev.holdfast.agent.runtime.text.TextFormat;
 import dev.holdfast.swarm.core.cluster.Quorum;
 import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.reason.LabeledEnum;
 import dev.holdfast.swarm.core.recovery.Recovery.Phase;
 import dev.holdfast.swarm.core.recovery.RecoveryProgress;
@@ -21,6 +22,7 @@ import java.util.stream.Stream;
  * @param description the state of the Swarm on that host, in words
  * @param leader the leader's name and address, if there is a leader
  * @param faultTolerance the number of managers that can fail without a loss of quorum; empty if that is not known
+ * @param policy the recovery policy of the MASTER, or else of the source
  * @param warning why the leader and the nodes' states may be out of date or incomplete
  * @param recovery the quorum recovery that is in progress, if any
  */
@@ -29,12 +31,13 @@ public record SwarmOverview(
         String description,
         Optional<String> leader,
         Optional<Integer> faultTolerance,
+        RecoveryPolicy policy,
         Optional<String> warning,
         Optional<RunningRecovery> recovery) {
 
     /** A quorum recovery, and the host that performs it. */
     public record RunningRecovery(String host, List<Step> steps) {
-        static RunningRecovery of(String host, RecoveryProgress progress) {
+        public static RunningRecovery of(String host, RecoveryProgress progress) {
             return new RunningRecovery(
                     host,
                     List.of(
@@ -83,6 +86,11 @@ public record SwarmOverview(
                     swarm.lastPoll().state().map(SwarmOverview::describe).orElse("not checked yet"),
                     leader,
                     leader.isPresent() && warning.isEmpty() ? faultTolerance(presence.views()) : Optional.empty(),
+                    presence.views()
+                            .filter(SwarmReport::master)
+                            .findFirst()
+                            .orElse(swarm)
+                            .policy(),
                     warning,
                     findRecovery(presence));
         });

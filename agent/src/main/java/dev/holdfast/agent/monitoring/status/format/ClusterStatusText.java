@@ -43,14 +43,22 @@ public final class ClusterStatusText {
         Optional<SwarmOverview> swarm = report.swarm();
         String problems =
                 verbose ? TextFormat.findings(report.problems()) : TextFormat.foldedFindings(report.problems());
-        String overview = report.summary().map(summary -> summary + "\n\n").orElse("")
-                + TextFormat.table(List.of("VIP", "OWNER", "SINCE", "NEXT"), addressRows(report.agents(), clock))
-                + serviceAddresses + "\n"
-                + formatHosts(report.hosts(), swarm.isPresent())
-                + formatJoinHint(report)
-                + swarm.map(ClusterStatusText::formatSwarm).orElse("")
-                + (verbose && swarm.isPresent() ? "\n" + formatServices(report.serviceList()) : "");
-        return HostCommands.adapt(overview) + TextFormat.prefixIfPresent("\n", problems);
+        String headline = TextFormat.prefixIfPresent(
+                        "Holdfast is waiting for you:\n",
+                        TextFormat.lines(report.awaitedCommands(), line -> "    " + line))
+                + report.summary()
+                        .map(summary -> HostCommands.adapt(summary) + "\n")
+                        .orElse("");
+        String overview =
+                TextFormat.table(List.of("VIP", "OWNER", "SINCE", "NEXT"), addressRows(report.agents(), clock))
+                        + serviceAddresses + "\n"
+                        + formatHosts(report.hosts(), swarm.isPresent())
+                        + formatJoinHint(report)
+                        + swarm.map(ClusterStatusText::formatSwarm).orElse("")
+                        + (verbose && swarm.isPresent() ? "\n" + formatServices(report.serviceList()) : "");
+        return (headline.isEmpty() ? "" : headline + "\n")
+                + HostCommands.adapt(overview)
+                + TextFormat.prefixIfPresent("\n", problems);
     }
 
     /** Explains why no other host is listed. Returns nothing if others are listed, or if a problem explains it. */
@@ -124,6 +132,7 @@ public final class ClusterStatusText {
         return "\nSwarm: " + state + "\n"
                 + swarm.faultTolerance().map(HealText::formatFaultTolerance).orElse("")
                 + TextFormat.lineIfPresent("  ", swarm.warning())
+                + HealText.formatPolicy(swarm.policy())
                 + swarm.recovery()
                         .map(recovery ->
                                 "\nQuorum recovery on " + recovery.host() + ":\n" + formatSteps(recovery.steps()))

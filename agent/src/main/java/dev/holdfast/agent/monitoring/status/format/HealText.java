@@ -37,8 +37,7 @@ final class HealText {
         text.append(formatStaleWarning(swarm, now));
         text.append("VRRP role: " + (swarm.master() ? "MASTER" : "not MASTER") + "\n");
         boolean isManual = swarm.policy() == RecoveryPolicy.MANUAL;
-        text.append("Policy: " + swarm.policy().label()
-                + (isManual ? " (a forced recovery waits for holdfast heal now)\n" : "\n"));
+        text.append(formatPolicy(swarm.policy()));
         text.append("Recovery decision: %s [%s]: %s\n"
                 .formatted(plan.plan().replace('-', ' '), plan.reasonLabel(), plan.explanation()));
         text.append(lineIfPresent(
@@ -58,6 +57,11 @@ final class HealText {
         text.append(prefixIfPresent("Repairs:\n", formatRulePlans(swarm, clock)));
 
         return text.toString();
+    }
+
+    static String formatPolicy(RecoveryPolicy policy) {
+        return "Policy: " + policy.label()
+                + (policy == RecoveryPolicy.MANUAL ? " (a forced recovery waits for holdfast heal now)\n" : "\n");
     }
 
     static String formatFaultTolerance(int managers) {

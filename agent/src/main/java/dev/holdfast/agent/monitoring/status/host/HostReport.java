@@ -60,8 +60,10 @@ public record HostReport(
      *
      * @param addresses all routable addresses, without prefix lengths
      * @param interfaces the addresses in CIDR notation of each interface that VRRP or the Swarm uses
+     * @param macAddresses the MAC addresses of those interfaces; optional in a report from another host
      */
-    public record Network(List<String> addresses, Map<String, List<String>> interfaces) {}
+    public record Network(
+            List<String> addresses, Map<String, List<String>> interfaces, Optional<List<String>> macAddresses) {}
 
     /** Creates this host's report from a snapshot of its agent. */
     public static HostReport of(AgentSnapshot status, Network network) {

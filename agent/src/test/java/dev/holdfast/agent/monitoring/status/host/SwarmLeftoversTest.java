@@ -471,7 +471,10 @@ class SwarmLeftoversTest {
                 /* paused= */ false,
                 DataLocation.NONE,
                 /* hasAnonymousVolume= */ false,
-                ready);
+                ready,
+                /* pausedPorts= */ List.of(),
+                /* volumes= */ List.of(),
+                /* misplacedMount= */ Optional.empty());
         World onHost = WorldFixtures.withQueryResult(
                 world, new Query.ListTaskContainers(), new ApiReply.Ok<>(List.of(container)));
         if (task.isOn("n1")) {
