@@ -45,7 +45,7 @@ services:
       # Lets Holdfast check the Raft log, the node's key and the free space before a forced recovery, and preserve the
       # node's --listen-addr and --data-path-addr. If Docker uses a different data-root, change these paths and the next.
       - /var/lib/docker/swarm:/var/lib/docker/swarm:ro
-      # Lets Holdfast notice a volume that has been replaced by an empty one, or that a service does not write to.
+      # Lets Holdfast notice a volume that has been replaced by an empty one.
       - /var/lib/docker/volumes:/var/lib/docker/volumes:ro
       # The host's CA certificates, for an alert URL that uses a private CA, and the host's time zone.
       - /etc/ssl/certs:/etc/ssl/certs:ro

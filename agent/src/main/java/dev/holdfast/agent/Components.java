@@ -127,7 +127,7 @@ final class Components {
                 vrrp::authority,
                 agent -> reconciler
                         .world()
-                        .filter(world -> world.isManagerAgent(agent))
+                        .filter(world -> RemoteMaintenance.isReachedAtManager(agent, world))
                         .isPresent(),
                 peers::ask,
                 maintenance::set);

@@ -253,7 +253,7 @@ class DoctorTest {
         assertThat(findings(a.run("unshare", "--mount", "sh", "-c", holdfast + " doctor -c " + config)))
                 .containsExactly("wifi-settings");
         assertThat(a.exec("unshare", "--mount", "sh", "-c", holdfast + " init --output - --vip " + Router.VIP))
-                .contains("down-timer-adverts = 8");
+                .contains("down-timer-adverts = 8, vip-lifetime = 4s");
     }
 
     /** The configurations list no peers, so the agents must find each other through their advertisements. */

@@ -258,9 +258,11 @@ public record Finding(
         return render(Part.HANDLED).stream().findFirst();
     }
 
-    /** Returns whether the problem lasts until a person acts, as opposed to one that Holdfast is going to handle. */
+    /** Returns whether the remedy is a decision that Holdfast leaves to a person, rather than a repair or a last resort. */
     public boolean isWaitingForPerson() {
-        return code == FindingCode.SWARM_NO_LEADER ? blockedTitle().isPresent() : is(Trait.NEEDS_PERSON);
+        return (code == FindingCode.SWARM_NO_LEADER && blockedTitle().isPresent())
+                || code == FindingCode.SWARM_DIVERGED
+                || value("locked").isPresent();
     }
 
     /** Returns the statement that the problem is over, if that has been {@linkplain #CONFIRMED_OVER confirmed}. */

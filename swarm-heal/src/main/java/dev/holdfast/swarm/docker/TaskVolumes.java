@@ -70,7 +70,7 @@ record TaskVolumes(MountClassifier mounts, Supplier<HostFiles> files, Function<S
                 .filter(seconds -> seconds > 0);
     }
 
-    /** Returns the mount that misses a volume of the image, if there is one. */
+    /** Returns the mount that misses a volume of the image, unless that volume is known to be empty. */
     Optional<MisplacedMount> findMisplaced(Container container) {
         List<ContainerMount> all = orEmpty(container.getMounts()).stream()
                 .sorted(Comparator.comparing(TaskVolumes::targetOf))
@@ -86,7 +86,7 @@ record TaskVolumes(MountClassifier mounts, Supplier<HostFiles> files, Function<S
                 .toList();
         for (ContainerMount mount : data) {
             List<String> paths = anonymous.stream()
-                    .filter(volume -> targetOf(volume).startsWith(targetOf(mount))
+                    .filter(volume -> (targetOf(volume).startsWith(targetOf(mount)) && countEntries(volume, 1) != 0)
                             || (isDirectlyIn(volume, mount) && isUsedInstead(container, volume, data)))
                     .map(volume -> targetOf(volume).toString())
                     // An anonymous volume in the service's own spec is intended, as for node_modules.

@@ -5,8 +5,10 @@ import dev.holdfast.agent.cluster.peers.SettingAuthority;
 import dev.holdfast.agent.runtime.ControlException;
 import dev.holdfast.peer.PeerRefusal;
 import dev.holdfast.swarm.api.JoinTokens;
+import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.peer.PeerReply;
 import dev.holdfast.swarm.core.peer.PeerRequest;
+import dev.holdfast.swarm.core.world.World;
 import java.security.SecureRandom;
 import java.util.Optional;
 import java.util.Set;
@@ -58,6 +60,13 @@ public final class RemoteMaintenance {
         this.isAtManagerAddress = isAtManagerAddress;
         this.agents = agents;
         this.local = local;
+    }
+
+    /** Returns whether this host connects to the agent at an address that Docker lists for a manager. */
+    public static boolean isReachedAtManager(String agent, World world) {
+        return Manager.endpoints(world.membership().others())
+                .flatMap(manager -> world.peers().agentReachedAt(manager).stream())
+                .anyMatch(agent::equals);
     }
 
     /** Sends the order, and waits until the host has carried it out. */

@@ -1,5 +1,6 @@
 package dev.holdfast.agent.cli.doctor;
 
+import dev.holdfast.vrrp.engine.spec.InstanceSpec;
 import java.nio.file.Path;
 
 /**
@@ -15,12 +16,30 @@ record ConfigFix(Path file, boolean hocon) {
      */
     String setKeyCommand(String instance, String key, int value) {
         if (hocon) {
-            String line = "holdfast.vrrp.instances." + quoted(instance) + "." + key + " = " + value;
-            return "printf '\\n%s\\n' '" + line + "' | sudo tee -a " + file + " && sudo holdfast reload";
+            return appendCommand(instance, "." + key + " = " + value);
         }
         String keyword = key.replace('-', '_');
         return "sudoedit " + file + "   # set " + keyword + " " + value + " in vrrp_instance " + instance
                 + ", then run: sudo holdfast reload";
+    }
+
+    /**
+     * Returns a command that makes this host wait longer for the MASTER. It keeps the lifetime of the VIPs, which would
+     * otherwise grow with the wait, although the other hosts take over as soon as before.
+     */
+    String setDownTimerCommand(InstanceSpec spec, int advertisements) {
+        if (!hocon || spec.vipLifetime().isZero()) {
+            return setKeyCommand(spec.name(), "down-timer-adverts", advertisements);
+        }
+        return appendCommand(
+                spec.name(),
+                " { down-timer-adverts = " + advertisements + ", vip-lifetime = "
+                        + spec.vipLifetime().toSeconds() + "s }");
+    }
+
+    private String appendCommand(String instance, String assignment) {
+        String line = "holdfast.vrrp.instances." + quoted(instance) + assignment;
+        return "printf '\\n%s\\n' '" + line + "' | sudo tee -a " + file + " && sudo holdfast reload";
     }
 
     /** Quotes a name for use in a HOCON path. */

@@ -188,7 +188,7 @@ final class InterfaceCheck {
         if (spec.transport() instanceof Transport.Multicast && !spec.hasExtendedDownTimer()) {
             int advertisements = WifiTiming.downTimerAdvertisements(spec.advertisementInterval());
             return List.of(Finding.of(FindingCode.WIFI_SETTINGS, spec.interfaceName())
-                    .with(Finding.COMMANDS, fix.setKeyCommand(spec.name(), "down-timer-adverts", advertisements)));
+                    .with(Finding.COMMANDS, fix.setDownTimerCommand(spec, advertisements)));
         }
         return List.of();
     }

@@ -33,6 +33,9 @@ public final class ServiceRouters {
      */
     private static final int MISSED_ADVERTISEMENTS = 15;
 
+    /** A hung MASTER loses the VIP at about the time when a wired host takes it, even if it waits longer itself. */
+    private static final Duration VIP_LIFETIME = Duration.ofSeconds(4);
+
     private ServiceRouters() {}
 
     /**
@@ -87,16 +90,20 @@ public final class ServiceRouters {
     }
 
     private static InstanceSpec createRouter(InstanceSpec template, IpAddress address, int id) {
-        // On a lossy link, such as Wi-Fi, the router waits as many seconds as its template.
+        // On a lossy link, such as Wi-Fi, the router waits as long as its template. The interval must be the same on
+        // all hosts, because a BACKUP multiplies its own count by the interval of the MASTER.
         boolean lossy = template.hasExtendedDownTimer();
-        int seconds = Math.clamp(
-                Math.ceilDiv(template.downTimer().toMillis(), 1000), 1, RouterSettings.MAX_DOWN_TIMER_ADVERTISEMENTS);
+        int missed = Math.clamp(
+                Math.ceilDiv(template.downTimer().toMillis(), ADVERTISEMENT_INTERVAL.toMillis()),
+                MISSED_ADVERTISEMENTS,
+                RouterSettings.MAX_DOWN_TIMER_ADVERTISEMENTS);
         return InstanceSpec.builder(NAME_PREFIX + address, template.interfaceName(), id)
                 .version(VrrpVersion.V3)
                 .family(address.family())
                 .priority(Math.min(template.priority(), RouterSettings.OWNER_PRIORITY - 1))
-                .advertisementInterval(lossy ? Duration.ofSeconds(1) : ADVERTISEMENT_INTERVAL)
-                .downTimerAdvertisements(lossy ? seconds : MISSED_ADVERTISEMENTS)
+                .advertisementInterval(ADVERTISEMENT_INTERVAL)
+                .downTimerAdvertisements(lossy ? missed : MISSED_ADVERTISEMENTS)
+                .vipLifetime(VIP_LIFETIME)
                 // Avoid needless failovers, because each one resets the open connections.
                 .preempt(false)
                 // Without a subnet prefix, the kernel never picks the address as the source of outgoing connections.

@@ -67,7 +67,7 @@ public final class DataFindings {
         boolean placementsAreCurrent =
                 world.hasLeader() && world.result(new Query.ListServices()).isPresent();
         if (isFromThisNode && placementsAreCurrent) {
-            findings.addAll(VolumeFindings.findReplaced(world));
+            findings.addAll(VolumeFindings.findReplaced(world, taskMap));
             findings.addAll(PlacementFindings.of(world, taskMap));
             findings.addAll(NodeReturnFindings.of(world, taskMap));
             findings.addAll(MissingPinFindings.of(world, taskMap));

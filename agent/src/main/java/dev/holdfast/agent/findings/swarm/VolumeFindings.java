@@ -5,9 +5,12 @@ import dev.holdfast.agent.findings.FindingCode;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.core.world.services.KnownVolumes;
+import dev.holdfast.swarm.core.world.services.TaskMap;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
@@ -24,7 +27,7 @@ final class VolumeFindings {
                     .ifPresent(mount -> byService.putIfAbsent(
                             task.service(),
                             Finding.of(FindingCode.VOLUME_MISPLACED, task.service())
-                                    .with("volume", mount.volume())
+                                    .with("volume", mount.dataPaths().size() == 1 ? mount.volume() : Optional.empty())
                                     .with("target", mount.target())
                                     .with("dataPaths", mount.dataPaths())
                                     .with("container", "%.12s".formatted(task.containerId()))));
@@ -33,10 +36,10 @@ final class VolumeFindings {
     }
 
     /** Reports the services that have started on a new volume with the name of their old one. */
-    static List<Finding> findReplaced(World world) {
+    static List<Finding> findReplaced(World world, TaskMap taskMap) {
         Map<String, List<KnownVolumes.Volume>> byServiceId =
                 world.persistentState().knownVolumes().orElse(KnownVolumes.EMPTY).volumes().stream()
-                        .filter(KnownVolumes.Volume::replaced)
+                        .filter(volume -> volume.replaced() && !hasMovedOn(volume, taskMap))
                         .collect(Collectors.groupingBy(
                                 KnownVolumes.Volume::serviceId, TreeMap::new, Collectors.toList()));
         List<Finding> findings = new ArrayList<>();
@@ -56,5 +59,14 @@ final class VolumeFindings {
                                         .distinct()
                                         .toList()))));
         return findings;
+    }
+
+    /** Returns whether the service now runs only on other hosts, where it may well have its data. */
+    private static boolean hasMovedOn(KnownVolumes.Volume volume, TaskMap taskMap) {
+        Set<String> nodeIds = taskMap.findServiceById(volume.serviceId())
+                .flatMap(spec -> taskMap.findService(spec.name()))
+                .map(TaskMap.Service::runningOn)
+                .orElse(Set.of());
+        return !nodeIds.isEmpty() && nodeIds.stream().map(taskMap::hostOf).noneMatch(volume.host()::equals);
     }
 }

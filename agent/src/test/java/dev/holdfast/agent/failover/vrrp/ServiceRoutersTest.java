@@ -14,13 +14,13 @@ import org.junit.jupiter.params.provider.CsvSource;
 class ServiceRoutersTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            default            | 1000 | 3  | 200  | 3
-            slow               | 5000 | 3  | 200  | 3
-            fast               | 150  | 9  | 200  | 3
-            Wi-Fi              | 1000 | 8  | 1000 | 8
-            Wi-Fi among fast   | 150  | 54 | 1000 | 9
+            default            | 1000 | 3  | 3000
+            slow               | 5000 | 3  | 3000
+            fast               | 150  | 9  | 3000
+            Wi-Fi              | 1000 | 8  | 8000
+            Wi-Fi among fast   | 150  | 54 | 8200
             """)
-    void waitsLongerOnlyOnLossyLink(String timing, int interval, int missed, int routerInterval, int routerSeconds) {
+    void waitsLongerOnlyOnLossyLink(String timing, int interval, int missed, int routerMillis) {
         InstanceSpec template = InstanceSpec.builder("VI_1", "eth0", 51)
                 .version(VrrpVersion.V3)
                 .addresses(List.of(VipAddress.parse("10.0.0.70/24")))
@@ -31,8 +31,8 @@ class ServiceRoutersTest {
         InstanceSpec router = ServiceRouters.of(List.of(template), List.of(new AllowedAddress("10.0.0.53", 52, 1)))
                 .getFirst();
 
-        assertThat(router.advertisementInterval()).as(timing).hasMillis(routerInterval);
-        assertThat(router.downTimer()).hasSeconds(routerSeconds);
-        assertThat(router.vipLifetime()).hasSeconds(routerSeconds + 1);
+        assertThat(router.advertisementInterval()).as(timing).hasMillis(200);
+        assertThat(router.downTimer()).hasMillis(routerMillis);
+        assertThat(router.vipLifetime()).hasSeconds(4);
     }
 }

@@ -339,7 +339,8 @@ public final class AddressPolicy {
                 fault = "its container is paused";
             } else if (losesPackets && OverlayRanking.isBetterThanThisHost(peer.getKey(), world)) {
                 fault = "its overlay network traffic is being dropped";
-            } else if (GossipRanking.isBetter(peer.getValue().gossipPeers(), gossipPeers)) {
+            } else if (GossipRanking.isBetter(peer.getValue().gossipPeers(), gossipPeers)
+                    && !GossipRanking.runsAllBackends(world)) {
                 fault = ISOLATED;
             } else {
                 continue;

@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.address;
 
+import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.peer.AddressReport;
 import dev.holdfast.swarm.core.quarantine.Quarantine;
 import dev.holdfast.swarm.core.recovery.Recovery;
@@ -9,6 +10,7 @@ import dev.holdfast.swarm.core.world.World;
 import dev.holdfast.swarm.core.world.queries.PollRequest;
 import dev.holdfast.swarm.core.world.queries.Query;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
@@ -69,6 +71,17 @@ final class GossipRanking {
         }
         // Docker lists no peers in a Swarm without an ingress network.
         return world.successfulResult(QUERY).filter(peers -> !peers.isEmpty());
+    }
+
+    /** Returns whether all replicas on overlay networks are known to run here, so that only this host can reach them. */
+    static boolean runsAllBackends(World world) {
+        List<SwarmTask> backends = world.workload().stream()
+                .flatMap(workload -> workload.tasks().stream())
+                .filter(task -> task.isRunning() && task.onOverlay() && task.slot() > 0)
+                .toList();
+        return !backends.isEmpty()
+                && backends.stream()
+                        .allMatch(task -> task.nodeId().filter(world::isOwnNode).isPresent());
     }
 
     /**

@@ -195,7 +195,7 @@ public record KnownPeers(
      * callers use the address to verify the claim.
      */
     public Optional<String> agentAt(Endpoint node) {
-        Optional<String> agent = node.address().map(byAddress::get);
+        Optional<String> agent = agentReachedAt(node);
         if (agent.isPresent()) {
             return agent;
         }
@@ -205,6 +205,11 @@ public record KnownPeers(
                         peer.report().swarm().nodeAddress().equals(Optional.of(node.host())) && isMember(peer.name()))
                 .toList();
         return candidates.size() == 1 ? Optional.of(candidates.getFirst().name()) : Optional.empty();
+    }
+
+    /** Like {@link #agentAt}, but only believes this host's own connections, and no agent's report. */
+    public Optional<String> agentReachedAt(Endpoint node) {
+        return node.address().map(byAddress::get);
     }
 
     private Optional<String> agentAt(Optional<String> nodeAddress) {

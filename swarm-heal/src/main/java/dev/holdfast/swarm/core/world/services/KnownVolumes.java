@@ -74,7 +74,7 @@ public record KnownVolumes(List<Volume> volumes) {
             for (LocalVolume volume : node == null ? Set.<LocalVolume>of() : reported) {
                 Place place = new Place(volume.serviceId(), taskMap.hostOf(nodeId));
                 boolean replaced = known.getOrDefault(place, List.of()).stream()
-                        .anyMatch(earlier -> isReplacement(volume, Objects.requireNonNull(node), earlier));
+                        .anyMatch(earlier -> isReplacement(volume, Objects.requireNonNull(node), earlier, workload));
                 current.computeIfAbsent(place, _ -> new HashMap<>())
                         .merge(
                                 volume.key(),
@@ -102,7 +102,7 @@ public record KnownVolumes(List<Volume> volumes) {
      * Returns whether the volume has taken the place of the earlier one while it was empty. That is not the case if an
      * operator has created it, to restore a backup, before the task started or before the reinstalled host joined.
      */
-    private static boolean isReplacement(LocalVolume volume, TaskMap.Node node, Volume earlier) {
+    private static boolean isReplacement(LocalVolume volume, TaskMap.Node node, Volume earlier, Workload workload) {
         if (!earlier.key().equals(volume.key())) {
             return false;
         }
@@ -112,7 +112,10 @@ public record KnownVolumes(List<Volume> volumes) {
         // The first task on a reinstalled host may have ended before the agent was installed.
         boolean isNewerThanNode = !earlier.nodeId().equals(node.id())
                 && volume.createdAt() >= node.firstListedAt().getEpochSecond();
-        return volume.createdForTask() || isNewerThanNode;
+        boolean hasEndedTask = workload.findServiceById(volume.serviceId()).stream()
+                .flatMap(service -> workload.tasksOf(service).stream())
+                .anyMatch(task -> task.isOnAnyOf(Set.of(node.id())) && !task.isWanted());
+        return volume.createdForTask() || (isNewerThanNode && hasEndedTask);
     }
 
     private static Volume afterOperatorsChoice(Volume volume, SwarmService service) {

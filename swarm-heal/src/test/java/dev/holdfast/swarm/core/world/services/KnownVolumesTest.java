@@ -5,8 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.holdfast.swarm.core.cluster.LocalVolume;
 import dev.holdfast.swarm.core.cluster.Placements;
 import dev.holdfast.swarm.core.cluster.SwarmService;
+import dev.holdfast.swarm.core.cluster.SwarmTask;
+import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.cluster.Workload;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -21,6 +24,7 @@ class KnownVolumesTest {
             new TaskMap(Optional.empty(), Map.of("n1", node("n1", 0), "n2", node("n2", 500)), List.of(), Map.of());
 
     private KnownVolumes known = KnownVolumes.EMPTY;
+    private final List<SwarmTask> tasks = new ArrayList<>();
 
     private static TaskMap.Node node(String id, long joinedAt) {
         return new TaskMap.Node(
@@ -46,7 +50,8 @@ class KnownVolumesTest {
                 /* localData= */ true,
                 /* oneShot= */ false,
                 new SwarmService.Template(List.of(), List.of(), Placements.Resources.ZERO, false, false, 0, false));
-        known = known.merge(Map.of(nodeId, Set.of(volume)), HOSTS, new Workload(List.of(service), List.of(), true));
+        known = known.merge(
+                Map.of(nodeId, Set.of(volume)), HOSTS, new Workload(List.of(service), List.copyOf(tasks), true));
         return known.volumes().stream().anyMatch(KnownVolumes.Volume::replaced);
     }
 
@@ -57,7 +62,7 @@ class KnownVolumesTest {
             rejoined host,               s1,      a,   n2,   100,     true,     false
             pruned while stopped,        s1,      a,   n1,   600,     true,     true
             reinstalled host,            s1,      a,   n2,   600,     true,     true
-            first task ended unseen,     s1,      a,   n2,   600,     false,    true
+            restored after the join,     s1,      a,   n2,   600,     false,    false
             restored before the join,    s1,      a,   n2,   400,     false,    false
             restored while stopped,      s1,      a,   n1,   600,     false,    false
             deployed again,              s2,      a,   n1,   600,     true,     false
@@ -70,6 +75,23 @@ class KnownVolumesTest {
         assertThat(reportsLoss(node, new LocalVolume(service, key, createdAt, forTask), Map.of()))
                 .as(name)
                 .isEqualTo(isLost);
+    }
+
+    @Test
+    void reportsLossIfFirstTaskOnReinstalledHostHasEndedUnseen() {
+        reportsLoss("n1", new LocalVolume("s1", "a", 100, true), Map.of());
+        tasks.add(new SwarmTask(
+                "t",
+                "s1",
+                Optional.of("n2"),
+                1,
+                TaskState.SHUTDOWN,
+                TaskState.FAILED,
+                Optional.empty(),
+                Instant.EPOCH,
+                false));
+        assertThat(reportsLoss("n2", new LocalVolume("s1", "a", 600, false), Map.of()))
+                .isTrue();
     }
 
     @Test
