@@ -250,10 +250,12 @@ class DoctorTest {
                 + AgentProcess.executable();
         Path config = a.write("holdfast.conf", config(a, 100, ""));
 
-        assertThat(findings(a.run("unshare", "--mount", "sh", "-c", holdfast + " doctor -c " + config)))
-                .containsExactly("wifi-settings");
+        Command.Output doctor = a.run("unshare", "--mount", "sh", "-c", holdfast + " doctor -c " + config);
+
+        assertThat(findings(doctor)).containsExactly("wifi-settings");
+        assertThat(doctor.out()).contains("{ down-timer-adverts = 8, vip-lifetime = 4s }");
         assertThat(a.exec("unshare", "--mount", "sh", "-c", holdfast + " init --output - --vip " + Router.VIP))
-                .contains("down-timer-adverts = 8, vip-lifetime = 4s");
+                .contains("down-timer-adverts = 8");
     }
 
     /** The configurations list no peers, so the agents must find each other through their advertisements. */
