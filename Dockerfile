@@ -1,4 +1,4 @@
-# Builds the Holdfast container image, including the released one. See docs/how-to/container.md.
+# Builds the Holdfast container image, including the released one. See docs/how-to/install.md.
 ARG BUILD_IMAGE=maven:3.9-eclipse-temurin-25
 ARG BASE_IMAGE=debian:trixie-slim
 

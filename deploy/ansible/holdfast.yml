@@ -1,4 +1,4 @@
-# Installs or upgrades Holdfast. See docs/how-to/ansible.md.
+# Installs or upgrades Holdfast. See docs/how-to/install.md.
 #
 #   ansible-playbook -i INVENTORY holdfast.yml
 - name: Install and configure Holdfast
