@@ -4,7 +4,9 @@ import dev.holdfast.agent.reference.Markdown;
 import java.io.PrintWriter;
 import java.io.Writer;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -28,28 +30,52 @@ public final class CommandReference {
 
     private CommandReference() {}
 
+    /** Describes an option that several commands share only once, and leaves the examples to the help and man page. */
     public static String markdown() {
-        return commands().map(CommandReference::markdownSection).collect(Collectors.joining("\n"));
+        Map<List<String>, List<String>> commandsByOption = new LinkedHashMap<>();
+        commands()
+                .forEach(command -> arguments(command).stream()
+                        .filter(ArgSpec::isOption)
+                        .forEach(option -> commandsByOption
+                                .computeIfAbsent(markdownRow(option), _ -> new ArrayList<>())
+                                .add(Markdown.code(name(command)))));
+        commandsByOption.values().removeIf(names -> names.size() == 1);
+        Stream<List<String>> rows = commandsByOption.entrySet().stream()
+                .map(option -> List.of(
+                        option.getKey().getFirst(),
+                        String.join(", ", option.getValue()),
+                        option.getKey().getLast()));
+        return Markdown.table(List.of("Shared option", "Commands", "Description"), rows)
+                + commands()
+                        .map(command -> "\n" + markdownSection(command, commandsByOption.keySet()))
+                        .collect(Collectors.joining());
     }
 
     public static String man() {
         return commands().map(CommandReference::manSection).collect(Collectors.joining());
     }
 
-    private static String markdownSection(CommandSpec command) {
+    private static String markdownSection(CommandSpec command, Set<List<String>> sharedRows) {
         List<String> blocks = new ArrayList<>();
         blocks.add("## " + name(command) + "\n");
+        blocks.add(Markdown.code(synopsis(command)) + "\n");
         paragraphs(command).forEach(paragraph -> blocks.add(markdownText(paragraph) + "\n"));
-        blocks.add("```text\nUsage: " + synopsis(command) + "\n```\n");
-        if (!arguments(command).isEmpty()) {
-            Stream<List<String>> rows = arguments(command).stream()
-                    .map(argument -> List.of(Markdown.code(usage(argument)), markdownText(description(argument))));
-            blocks.add(Markdown.table(List.of("Argument or option", "Description"), rows));
+        Map<Boolean, List<List<String>>> rows = arguments(command).stream()
+                .map(CommandReference::markdownRow)
+                .collect(Collectors.partitioningBy(sharedRows::contains));
+        if (!rows.get(false).isEmpty()) {
+            blocks.add(Markdown.table(List.of("Argument", "Description"), rows.get(false).stream()));
         }
-        if (!examples(command).isEmpty()) {
-            blocks.add("Examples:\n\n```sh\n" + String.join("\n", examples(command)) + "\n```\n");
+        if (!rows.get(true).isEmpty()) {
+            blocks.add(rows.get(true).stream()
+                    .map(List::getFirst)
+                    .collect(Collectors.joining(", ", "Shared options: ", "\n")));
         }
         return String.join("\n", blocks);
+    }
+
+    private static List<String> markdownRow(ArgSpec argument) {
+        return List.of(Markdown.code(usage(argument)), markdownText(description(argument)));
     }
 
     private static String manSection(CommandSpec command) {

@@ -9,9 +9,12 @@ import dev.holdfast.agent.cli.CommandReference;
 import dev.holdfast.agent.cluster.survey.InitRefusedException.InitRefusal;
 import dev.holdfast.agent.findings.Catalog;
 import dev.holdfast.agent.findings.FindingCode;
+import dev.holdfast.agent.findings.FindingCode.Severity;
 import dev.holdfast.agent.monitoring.metrics.MetricReference;
 import dev.holdfast.config.keywords.Keywords;
 import dev.holdfast.config.keywords.Keywords.Block;
+import dev.holdfast.config.keywords.Keywords.Keyword;
+import dev.holdfast.config.keywords.Keywords.Outcome;
 import dev.holdfast.peer.PeerRefusal;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.reason.Reason;
@@ -22,10 +25,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Function;
-import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -64,8 +68,8 @@ class ReferenceTest {
     @Test
     void documentsAllFindingsAndReasons() throws IOException {
         String page = "findings.md";
-        assertPage(page, "findings", findingsTable(finding -> finding.scope() != FindingCode.Scope.DOCTOR));
-        assertPage(page, "doctor", findingsTable(finding -> finding.scope() == FindingCode.Scope.DOCTOR));
+        assertPage(page, "findings", findingsTable());
+        assertPage(page, "notes", notesTable());
         assertPage(page, "reasons", reasonsTable(Reason.values(), Reason::label, Reason::text));
         assertPage(
                 page,
@@ -88,7 +92,7 @@ class ReferenceTest {
         assertPage(
                 "keepalived.md",
                 "keywords",
-                Stream.of(Block.values()).map(ReferenceTest::keywordsSection).collect(Collectors.joining("\n")));
+                Stream.of(Outcome.values()).map(ReferenceTest::keywordsSection).collect(Collectors.joining("\n")));
     }
 
     private static List<String> actionRow(Action action) {
@@ -102,25 +106,43 @@ class ReferenceTest {
                 action.step() == Action.Step.CONTINUES ? "yes" : "no");
     }
 
-    private static String findingsTable(Predicate<FindingCode> filter) {
+    /** Lists the errors and warnings without a description, because their runbooks begin with one. */
+    private static String findingsTable() {
         return table(
-                List.of("Code", "Severity", "Meaning"),
-                Stream.of(FindingCode.values())
-                        .filter(filter)
-                        .sorted(Comparator.comparing(FindingCode::label))
-                        .map(finding -> List.of(
-                                linkToRunbook(finding),
-                                finding.severity().label(),
-                                Catalog.entry(finding).getString("description"))));
+                List.of("Reported by", "Severity", "Codes"),
+                Stream.of(false, true)
+                        .flatMap(doctorOnly -> Stream.of(Severity.ERROR, Severity.WARNING)
+                                .map(severity -> List.of(
+                                        doctorOnly ? "Only `holdfast doctor`" : "`holdfast status`",
+                                        severity.label(),
+                                        findings(severity)
+                                                .filter(finding -> isDoctorOnly(finding) == doctorOnly)
+                                                .map(ReferenceTest::linkToRunbook)
+                                                .collect(Collectors.joining(", "))))));
     }
 
-    /** Returns the finding's code as a link to its runbook entry, or unlinked for a note, which has no entry. */
+    private static String notesTable() {
+        return table(
+                List.of("Code", "Meaning"),
+                findings(Severity.NOTE)
+                        .map(note -> List.of(
+                                code(note.label()),
+                                Catalog.entry(note).getString("description")
+                                        + (isDoctorOnly(note) ? " Only `holdfast doctor` reports this." : ""))));
+    }
+
+    private static Stream<FindingCode> findings(Severity severity) {
+        return Stream.of(FindingCode.values())
+                .filter(finding -> finding.severity() == severity)
+                .sorted(Comparator.comparing(FindingCode::label));
+    }
+
+    private static boolean isDoctorOnly(FindingCode finding) {
+        return finding.scope() == FindingCode.Scope.DOCTOR;
+    }
+
     private static String linkToRunbook(FindingCode finding) {
-        String label = code(finding.label());
-        if (finding.severity() == FindingCode.Severity.NOTE) {
-            return label;
-        }
-        return "[" + label + "](../runbooks.md#" + finding.label() + ")";
+        return "[" + code(finding.label()) + "](../runbooks.md#" + finding.label() + ")";
     }
 
     private static <T> String reasonsTable(T[] reasons, Function<T, String> label, Function<T, String> meaning) {
@@ -131,27 +153,45 @@ class ReferenceTest {
                         .map(reason -> List.of(code(label.apply(reason)), meaning.apply(reason))));
     }
 
-    /** Renders the keywords of one keepalived.conf block. Keywords with the same outcome and note share a row. */
-    private static String keywordsSection(Block block) {
-        record Handling(String outcome, String note) {}
-        Map<Handling, String> namesByHandling = new LinkedHashMap<>();
-        for (var keyword : Keywords.all()) {
-            if (keyword.block() == block) {
-                String outcome = switch (keyword.outcome()) {
-                    case SUPPORTED -> "supported";
-                    case PARTIALLY_SUPPORTED -> "partially supported";
-                    case IGNORED -> "ignored";
-                    case REJECTED -> "rejected";
-                };
-                namesByHandling.merge(
-                        new Handling(outcome, keyword.note()), code(keyword.name()), (a, b) -> a + " " + b);
+    /** Renders the keywords that have one outcome. Keywords with the same note share a row, whatever their block. */
+    private static String keywordsSection(Outcome outcome) {
+        Map<String, Set<String>> namesByNote = new LinkedHashMap<>();
+        for (Keyword keyword : Keywords.all()) {
+            if (keyword.outcome() == outcome) {
+                namesByNote
+                        .computeIfAbsent(keyword.note(), _ -> new LinkedHashSet<>())
+                        .add(unambiguousName(keyword));
             }
         }
-        String heading = block == Block.TOP ? "Top-level keywords" : "In " + code(block.title());
-        Stream<List<String>> rows = namesByHandling.entrySet().stream()
-                .map(row -> List.of(
-                        row.getValue(), row.getKey().outcome(), row.getKey().note()));
-        return "### " + heading + "\n\n" + table(List.of("Keyword", "Status", "Equivalent or explanation"), rows);
+        String heading = switch (outcome) {
+            case SUPPORTED -> "Supported";
+            case PARTIALLY_SUPPORTED -> "Partially supported";
+            case IGNORED -> "Ignored";
+            case REJECTED -> "Rejected";
+        };
+        String column = switch (outcome) {
+            case SUPPORTED, PARTIALLY_SUPPORTED -> "Equivalent";
+            case IGNORED -> "Explanation";
+            case REJECTED -> "Replacement";
+        };
+        Stream<List<String>> rows =
+                namesByNote.entrySet().stream().map(row -> List.of(String.join(" ", row.getValue()), row.getKey()));
+        return "### " + heading + " keywords\n\n" + table(List.of("Keyword", column), rows);
+    }
+
+    /** Names the keyword's block only if another block has a keyword of that name which is handled differently. */
+    private static String unambiguousName(Keyword keyword) {
+        boolean isAmbiguous = Keywords.all().stream()
+                .filter(other -> other.name().equals(keyword.name()))
+                .anyMatch(other ->
+                        other.outcome() != keyword.outcome() || !other.note().equals(keyword.note()));
+        if (!isAmbiguous) {
+            return code(keyword.name());
+        }
+        return code(keyword.name())
+                + (keyword.block() == Block.TOP
+                        ? " (at the top level)"
+                        : " (in " + code(keyword.block().title()) + ")");
     }
 
     /** Extracts an enum constant's Javadoc from its source file in the given Maven module, as one line of Markdown. */

@@ -1,40 +1,34 @@
 package dev.holdfast.agent.reference;
 
 import static dev.holdfast.agent.reference.Markdown.code;
-import static dev.holdfast.agent.reference.Markdown.table;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigObject;
 import com.typesafe.config.ConfigValue;
-import dev.holdfast.agent.findings.Advice;
 import dev.holdfast.agent.findings.Catalog;
 import dev.holdfast.agent.findings.Finding;
 import dev.holdfast.agent.findings.FindingCode;
 import dev.holdfast.agent.findings.Step;
-import dev.holdfast.swarm.core.reason.Reason;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Generates the runbooks from the catalog of findings. Each section of an entry's {@code runbook} is a list of these
- * blocks:
+ * Generates the runbooks from the catalog of findings. A runbook begins with the entry's {@code description}, which
+ * {@code runbook.meaning} may continue. The sections {@code impact} and {@code fix} are required, and
+ * {@code diagnosis} is optional. Each section is a list of these blocks:
  *
  * <ul>
- *   <li>A string is Markdown.
+ *   <li>A string is Markdown. It should link to the common steps at the top of the page instead of repeating them.
  *   <li><code>{ remedy { VALUES } }</code> shows the steps that the finding has with those values, in addition to the
  *       values in {@code runbook.example}.
- *   <li><code>{ alternatives = [{ VALUES }, ...] }</code> shows several short remedies as a list.
- *   <li><code>{ advice = repair }</code> shows a table of the {@link Advice} for blocked repairs.
  * </ul>
  */
 final class RunbookReference {
-    private static final List<String> SECTIONS = List.of("Meaning", "Impact", "Diagnosis", "Fix");
+    private static final List<String> SECTIONS = List.of("Impact", "Diagnosis", "Fix");
 
     private final FindingCode code;
     private final Config runbook;
@@ -56,12 +50,21 @@ final class RunbookReference {
     private String render() {
         List<String> paragraphs = new ArrayList<>();
         paragraphs.add("## " + code.label());
-        paragraphs.add("Severity: " + code.severity().label() + "."
-                + (code.scope() == FindingCode.Scope.DOCTOR ? " Reported only by `holdfast doctor`." : ""));
+        paragraphs.add(introduction());
         for (String section : SECTIONS) {
-            paragraphs.add("**" + section + ".** " + renderSection(section.toLowerCase(Locale.ROOT)));
+            String key = section.toLowerCase(Locale.ROOT);
+            if (runbook.hasPath(key)) {
+                paragraphs.add("**" + section + ".** " + renderSection(key));
+            }
         }
         return String.join("\n\n", paragraphs) + "\n";
+    }
+
+    private String introduction() {
+        String severity = code.severity() == FindingCode.Severity.ERROR ? "Error" : "Warning";
+        String source = code.scope() == FindingCode.Scope.DOCTOR ? " from `holdfast doctor`" : "";
+        String meaning = runbook.hasPath("meaning") ? " " + renderSection("meaning") : "";
+        return "**" + severity + source + ".** " + Catalog.entry(code).getString("description") + meaning;
     }
 
     /** A remedy that begins with a sentence continues the paragraph that introduces it. */
@@ -80,19 +83,7 @@ final class RunbookReference {
         if (!(value instanceof ConfigObject object)) {
             return value.unwrapped().toString().stripIndent().strip();
         }
-        Config block = object.toConfig();
-        if (block.hasPath("remedy")) {
-            return procedure(stepsWith(block.getConfig("remedy")));
-        }
-        if (block.hasPath("alternatives")) {
-            return block.getConfigList("alternatives").stream()
-                    .map(values -> "- " + inline(stepsWith(values)))
-                    .collect(Collectors.joining("\n"));
-        }
-        if (block.getString("advice").equals("repair")) {
-            return repairAdvice();
-        }
-        throw new IllegalArgumentException(block.origin().description() + ": unknown block");
+        return procedure(stepsWith(object.toConfig().getConfig("remedy")));
     }
 
     private List<Step> stepsWith(Config values) {
@@ -135,18 +126,5 @@ final class RunbookReference {
                 + (step.comment().isEmpty() ? "" : " (" + step.comment() + ")");
         // In a terminal, a period after a command or an option would be pasted along with it.
         return sentence.endsWith(".") || sentence.endsWith(":") ? sentence : sentence + ".";
-    }
-
-    private static String repairAdvice() {
-        Map<String, String> reasonsByAdvice = new LinkedHashMap<>();
-        for (Reason reason : Reason.values()) {
-            List<Step> steps = Advice.REPAIR.stepsFor(reason);
-            if (!steps.isEmpty()) {
-                reasonsByAdvice.merge(inline(steps), code(reason.label()), (first, next) -> first + ", " + next);
-            }
-        }
-        Stream<List<String>> rows =
-                reasonsByAdvice.entrySet().stream().map(row -> List.of(row.getValue(), row.getKey()));
-        return table(List.of("Reason", "Fix"), rows).strip();
     }
 }

@@ -25,7 +25,9 @@ class RunbooksTest {
     /** Captures a second-level heading (group 1) and the text up to the next one (group 2). */
     private static final Pattern ENTRY = Pattern.compile("(?ms)^## ([^\n]+)\n(.*?)(?=^## |\\z)");
     /** Captures the bold label of a paragraph, provided that text follows it on the same line. */
-    private static final Pattern PART = Pattern.compile("(?m)^\\*\\*(Meaning|Impact|Diagnosis|Fix)\\.\\*\\* \\S");
+    private static final Pattern PART = Pattern.compile("(?m)^\\*\\*(Impact|Diagnosis|Fix)\\.\\*\\* \\S");
+    /** Captures the heading of one of the common steps. */
+    private static final Pattern STEP = Pattern.compile("(?m)^### (.+)");
 
     private static final Path RULES = Path.of("../deploy/prometheus/holdfast.rules.yml");
     /** Captures the anchor of a rule's runbook link. Links whose anchor is a template expression do not match. */
@@ -41,7 +43,7 @@ class RunbooksTest {
     void hasExactlyOneEntryForEachErrorAndWarningAndPrometheusAlert() throws IOException {
         Stream<String> anchors =
                 RULE_ANCHOR.matcher(Files.readString(RULES)).results().map(link -> link.group(1));
-        Stream<String> others = Stream.of(URI.create(Runbooks.CLUSTER_CHANGED).getFragment(), "restart docker safely");
+        Stream<String> others = Stream.of(URI.create(Runbooks.CLUSTER_CHANGED).getFragment(), "common steps");
         List<String> codes = Stream.concat(errorsAndWarnings().map(FindingCode::label), Stream.concat(anchors, others))
                 .distinct()
                 .toList();
@@ -52,10 +54,29 @@ class RunbooksTest {
 
     @ParameterizedTest
     @MethodSource("errorsAndWarnings")
-    void entryHasAllFourParts(FindingCode finding) throws IOException {
-        assertThat(PART.matcher(textOf(finding)).results().map(part -> part.group(1)))
+    void entryStatesMeaningImpactAndFix(FindingCode finding) throws IOException {
+        String text = textOf(finding);
+
+        assertThat(text)
                 .as(finding.label())
-                .containsExactly("Meaning", "Impact", "Diagnosis", "Fix");
+                .containsPattern("(?i)^\\*\\*" + finding.severity().label() + "[^*]*\\*\\* \\S");
+        assertThat(PART.matcher(text).results().map(part -> part.group(1)).toList())
+                .as(finding.label())
+                .isIn(List.of("Impact", "Fix"), List.of("Impact", "Diagnosis", "Fix"));
+    }
+
+    /** A step that only one entry needs belongs in that entry. */
+    @Test
+    void linksToEachCommonStepMoreThanOnce() throws IOException {
+        String page = Files.readString(PAGE);
+        Stream<String> anchors = STEP.matcher(page)
+                .results()
+                .map(step ->
+                        step.group(1).toLowerCase(Locale.ROOT).replace("'", "").replace(' ', '-'));
+
+        assertThat(anchors)
+                .isNotEmpty()
+                .allMatch(anchor -> page.indexOf("(#" + anchor + ")") < page.lastIndexOf("(#" + anchor + ")"));
     }
 
     private static String textOf(FindingCode finding) throws IOException {

@@ -42,7 +42,7 @@ class RunbookPageTest {
     void namesOtherDocumentationPagesInsteadOfLinkingToThem() {
         assertThat(RunbookPage.render("[Run `join`](how-to/administration.md#add-a-host), or [see below](#no-token)."))
                 .endsWith(
-                        "<p>Run <code>join</code> (docs/how-to/administration.md#add-replace-or-remove-a-host), or <a href=\"#no-token\">see below</a>.</p>\n");
+                        "<p>Run <code>join</code> (docs/how-to/administration.md), or <a href=\"#no-token\">see below</a>.</p>\n");
     }
 
     @Test

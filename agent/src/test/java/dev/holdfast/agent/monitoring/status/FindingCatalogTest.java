@@ -140,7 +140,7 @@ class FindingCatalogTest {
         Config entry = Catalog.entry(code);
         assertThat(messagesOf(code).flatMap(message -> message.root().keySet().stream()))
                 .filteredOn(key -> !PARTS.contains(key))
-                .isSubsetOf("description", "variants", "when", "runbook", "step", "paragraph");
+                .isSubsetOf("description", "variants", "when", "runbook", "step");
         assertThat(entry.hasPath("runbook.fix")).isEqualTo(code.severity() != FindingCode.Severity.NOTE);
     }
 
