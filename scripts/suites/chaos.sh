@@ -13,7 +13,7 @@ soak_chaos() {
       --logs | --results) require_value "$@" && options+=("$1" "$2") && shift ;;
       --with) require_value "$@" && tool=$2 && options+=("$1" "$2") && shift ;;
       --machines) machines=$root/lab/target/engines/machines && options+=("$1") ;;
-      --back-to-back | --tidy | --unpinned | --hold | [!-]*) options+=("$1") ;;
+      --back-to-back | --tidy | --pinned | --hold | [!-]*) options+=("$1") ;;
       *) usage_error "unknown chaos option '$1'; ./dev soak --help lists the options" ;;
     esac
     shift

@@ -8,6 +8,7 @@ import dev.holdfast.lab.Dockerd;
 import dev.holdfast.lab.Engine;
 import dev.holdfast.lab.Host;
 import dev.holdfast.lab.Lab;
+import dev.holdfast.lab.SwitchFilter;
 import dev.holdfast.lab.VirtualMachine;
 import dev.holdfast.lab.WebPages;
 import dev.holdfast.lab.shop.Shop;
@@ -78,7 +79,6 @@ final class ChaosCluster {
                 <<: *common
                 command: [sh, -ec, $REDIS]
                 environment: { RELEASE: $REDIS_RELEASE }
-                labels: { release: $REDIS_RELEASE }
                 volumes: ["redis:/data", %1$s]
               postgres:
                 <<: *common
@@ -97,7 +97,6 @@ final class ChaosCluster {
                 <<: *common
                 command: [sh, -c, "trap 'sleep 3; exit' TERM; sleep 100000 & wait"]
                 environment: { RELEASE: $RELEASE }
-                labels: { release: $RELEASE }
                 volumes: ["collector:/data"]
                 deploy:
                   endpoint_mode: $ENDPOINT_MODE
@@ -113,12 +112,18 @@ final class ChaosCluster {
     /** A fault, a repair or a deploy, and when it began. */
     record Disturbance(Instant at, Step step) {}
 
+    /** A Docker config that a manager has acknowledged. Unlike a release, it is not replaced by the next deploy. */
+    record Change(String name, String host, Instant at) {}
+
     final Lab lab;
     final Testbed testbed;
     final Host client;
     final List<Delivery> messages = new CopyOnWriteArrayList<>();
 
     final List<Disturbance> disturbances = new CopyOnWriteArrayList<>();
+    /** The changes that the Swarm must still have. */
+    final List<Change> changes = new CopyOnWriteArrayList<>();
+
     final Leftovers leftovers;
 
     private final List<ChaosHost> hosts;
@@ -239,6 +244,10 @@ final class ChaosCluster {
         if (redisIsPinned) {
             redisRelease = release;
         }
+        Change change = new Change("release-" + release, manager.host().name(), Instant.now());
+        if (client.succeeds("timeout", "30", "docker", "-H", manager.url(), "config", "create", change.name(), "stack.yml")) {
+            changes.add(change);
+        }
         boolean accepted = deploy(manager);
         if (release % 2 == 1) {
             leftovers.runJob(manager);
@@ -268,6 +277,23 @@ final class ChaosCluster {
     /** Returns the name of the store's service in the Swarm. */
     static String nameOf(Store store) {
         return PREFIX + store.service();
+    }
+
+    /** Returns the host that has the store's volume. */
+    static String homeOf(Store store) {
+        return store == Store.POSTGRES ? "h1" : "h4";
+    }
+
+    /** Separates these hosts and the gateway, which is the witness, from the others. The client reaches both sides. */
+    void partition(List<String> minority) {
+        List<Host> first = new ArrayList<>(List.of(client, testbed.gateway()));
+        List<Host> second = new ArrayList<>(List.of(client));
+        HOSTS.forEach(name -> (minority.contains(name) ? first : second).add(engine(name).host()));
+        new SwitchFilter(lab).split(List.of(first, second));
+    }
+
+    void reunite() {
+        new SwitchFilter(lab).restore();
     }
 
     ChaosHost host(String name) {

@@ -61,10 +61,8 @@ public final class ChaosSoak implements Callable<Integer> {
             description = "Failover tool to test: holdfast, or keepalived for a plain Swarm")
     private FailoverTool tool = FailoverTool.HOLDFAST;
 
-    @CommandLine.Option(
-            names = "--unpinned",
-            description = "Skip holdfast pin, so that only temporary pins protect Redis")
-    private boolean unpinned;
+    @CommandLine.Option(names = "--pinned", description = "Run holdfast pin, instead of leaving Redis to temporary pins")
+    private boolean pinned;
 
     @CommandLine.Option(
             names = "--back-to-back",
@@ -212,11 +210,10 @@ public final class ChaosSoak implements Callable<Integer> {
     private Stage setUp(Lab lab) {
         ChaosCluster cluster = new ChaosCluster(lab, createTestbed(lab), /* untidy= */ !tidy);
         Checker checker = new Checker(cluster);
-        // The stack file initially pins Redis. Remove that constraint, so that Redis is either unpinned or pinned by
-        // holdfast pin. With other tools, the constraint stays by default.
-        if (unpinned || tool == FailoverTool.HOLDFAST) {
+        // The stack file initially pins Redis. With other tools, which have no temporary pins, that constraint stays.
+        if (tool == FailoverTool.HOLDFAST) {
             cluster.unpinRedis();
-            if (!unpinned) {
+            if (pinned) {
                 cluster.pinAll();
             }
             checker.awaitHealthy();
@@ -266,7 +263,7 @@ public final class ChaosSoak implements Callable<Integer> {
             new ResultsFile(results.get()).append(planned.seed().orElseThrow(), verdict, stage.dockerVersion());
         }
         violations.forEach(violation -> lines.add(violation.describe()));
-        String fault = verdict.kind() == Verdict.Kind.KNOWN_DOCKER_FAULT ? " (" + verdict.detail() + ")" : "";
+        String fault = verdict.kind() == Verdict.Kind.PASSED || verdict.kind() == Verdict.Kind.FAILED ? "" : " (" + verdict.detail() + ")";
         String text = "%s%s, %s: %s\n%s"
                 .formatted(
                         verdict.kind(),

@@ -221,20 +221,37 @@ final class Checker {
                     .filter(engine -> Shop.hadTwoWriters(store, engine))
                     .forEach(engine -> harm.add(
                             new Violation.SecondServer(store, engine.host().name())));
-            List<String> homes = ChaosCluster.HOSTS.stream()
-                    .filter(host -> !Shop.starts(store, cluster.engine(host)).isEmpty())
-                    .toList();
+            for (String host : ChaosCluster.HOSTS) {
+                if (!host.equals(ChaosCluster.homeOf(store))) {
+                    Shop.starts(store, cluster.engine(host))
+                            .forEach(start -> harm.add(new Violation.StartWithoutData(store, host, start)));
+                }
+            }
             try {
                 int lost = written.countOnHosts(/* limit= */ STABLE, engines, ChaosCluster.nameOf(store))
                         .lost();
                 if (lost > 0) {
-                    harm.add(new Violation.LostWrites(store, lost, homes));
+                    harm.add(new Violation.LostWrites(store, lost));
                 }
             } catch (LabException | ConditionTimeoutException e) {
                 harm.add(new Violation.Unreadable(store));
             }
         });
+        harm.addAll(findDiscardedChanges());
         return harm;
+    }
+
+    /** Checks every leader. A Swarm without one has nothing to read, and is reported as a fault. */
+    private List<Violation> findDiscardedChanges() {
+        return cluster.managers().stream()
+                .filter(Swarm::leads)
+                .map(leader -> leader.get("/configs"))
+                .filter(JsonNode::isArray)
+                .map(configs -> configs.findValuesAsText("Name"))
+                .flatMap(names -> cluster.changes.stream().filter(change -> !names.contains(change.name())))
+                .distinct()
+                .<Violation>map(Violation.DiscardedChange::new)
+                .toList();
     }
 
     /** Returns everything that is currently wrong with the Swarm, the VIP or the services that clients use. */

@@ -22,7 +22,7 @@ final class ContainerEvents {
               echo connecting
               docker -H "$0" events --since 1 -f type=container -f event=start -f event=die --format \
                 '{{.Action}} {{.TimeNano}} {{.Actor.ID}}{{with .Actor.Attributes}} \
-            {{index . "com.docker.swarm.service.name"}} {{index . "release"}} \
+            {{index . "com.docker.swarm.service.name"}} \
             {{index . "com.docker.swarm.service.id"}} {{index . "com.docker.swarm.node.id"}}{{end}}'
             done
             """;
@@ -30,8 +30,8 @@ final class ContainerEvents {
     private final Host host;
     private final LabProcess follower;
 
-    /** The container of a task. Its release changes with each deploy that updates its service. */
-    record Container(String id, String service, String release, String serviceId, String nodeId) {}
+    /** The container of a task. */
+    record Container(String id, String service, String serviceId, String nodeId) {}
 
     ContainerEvents(Engine engine) {
         host = engine.host();
@@ -51,7 +51,7 @@ final class ContainerEvents {
                 case "connecting" -> runningById.clear();
                 case "die" -> runningById.remove(words[2]);
                 case "start" -> {
-                    Container started = new Container(words[2], words[3], words[4], words[5], words[6]);
+                    Container started = new Container(words[2], words[3], words[4], words[5]);
                     if (ChaosCluster.WITH_VOLUME.contains(started.service())) {
                         Instant at = Instant.EPOCH.plusNanos(Long.parseLong(words[1]));
                         runningById.values().stream()

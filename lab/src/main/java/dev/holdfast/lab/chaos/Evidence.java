@@ -1,6 +1,7 @@
 package dev.holdfast.lab.chaos;
 
 import dev.holdfast.lab.chaos.ChaosCluster.Disturbance;
+import dev.holdfast.lab.chaos.Step.Verb;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -19,6 +20,10 @@ record Evidence(
         Predicate<String> alerted,
         Set<Symptom> symptoms) {
 
+    private static final Set<Verb> DEPARTURES =
+            Set.of(Verb.OFF, Verb.SHUTDOWN, Verb.CUT, Verb.UNPLUG, Verb.PAUSE, Verb.PARTITION);
+    private static final Set<Verb> RETURNS = Set.of(Verb.ON, Verb.MEND, Verb.PLUG, Verb.RESUME, Verb.REUNITE);
+
     /** A defect in Docker's state at the end of an episode. Services are named as in the stack file. */
     sealed interface Symptom {}
 
@@ -35,17 +40,34 @@ record Evidence(
         return symptoms.stream().filter(type::isInstance).map(type::cast).toList();
     }
 
-    /** Returns when each deploy before the given time began, newest first. */
-    List<Instant> deploysBefore(Instant time) {
-        return disturbances.reversed().stream()
-                .filter(disturbance -> disturbance.step().verb() == Step.Verb.DEPLOY)
+    /** Returns when each deploy in this interval began. */
+    List<Instant> deploysBetween(Instant from, Instant to) {
+        return disturbances.stream()
+                .filter(disturbance -> disturbance.step().verb() == Verb.DEPLOY)
                 .map(Disturbance::at)
-                .filter(time::isAfter)
+                .filter(at -> at.isAfter(from) && at.isBefore(to))
                 .toList();
     }
 
+    /** Returns whether the host was off, suspended or disconnected at some point in this interval. */
+    boolean wasAway(String host, Instant from, Instant to) {
+        boolean away = false;
+        for (Disturbance disturbance : disturbances) {
+            Step step = disturbance.step();
+            if (disturbance.at().isAfter(to) || !step.arguments().contains(host)) {
+                continue;
+            }
+            if (DEPARTURES.contains(step.verb())) {
+                away = true;
+            } else if (RETURNS.contains(step.verb())) {
+                away = disturbance.at().isAfter(from);
+            }
+        }
+        return away;
+    }
+
     /** Returns whether one of these verbs was performed on the host in this interval. */
-    boolean wasDisturbed(String host, Set<Step.Verb> verbs, Instant from, Instant to) {
+    boolean wasDisturbed(String host, Set<Verb> verbs, Instant from, Instant to) {
         return disturbances.stream()
                 .filter(disturbance ->
                         disturbance.at().isAfter(from) && disturbance.at().isBefore(to))

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * Generates random scenarios for the chaos test. A <em>recipe</em> is a list of {@link Step}s, such as "cut h1; wait 8;
@@ -55,8 +56,12 @@ final class Generator {
         waitUpTo(18);
     }
 
-    /** Adds either the loss of one host, or the loss of the quorum, which sometimes happens twice in a row. */
+    /** Adds a partition, the loss of one host, or the loss of the quorum, which sometimes happens twice in a row. */
     private void addScenario() {
+        if (chance(25)) {
+            partition();
+            return;
+        }
         if (chance(60)) {
             loseHost();
             return;
@@ -105,6 +110,30 @@ final class Generator {
         }
         interfere(random.nextInt(3));
         repairAll();
+    }
+
+    /**
+     * Leaves one manager with the witness, so that it forces a new cluster beside a majority that is alive. Each side
+     * may then deploy, and if both do, the operator chooses one.
+     */
+    private void partition() {
+        List<String> majority = new ArrayList<>(ChaosCluster.MANAGERS);
+        String forcing = pick(majority);
+        majority.remove(forcing);
+        steps.add(new Step(Verb.CATALOG, pick(majority)));
+        steps.add(new Step(Verb.PARTITION, chance(50) ? List.of(forcing) : List.of(forcing, pick(ChaosCluster.WORKERS))));
+        steps.add(new Step(Verb.UNTIL, "force"));
+        steps.add(new Step(Verb.UNTIL, "activate"));
+        List<String> deploying = Stream.of(forcing, pick(majority)).filter(_ -> chance(67)).toList();
+        for (String manager : deploying) {
+            waitUpTo(10);
+            steps.add(new Step(Verb.DEPLOY, manager));
+        }
+        waitUpTo(18);
+        steps.add(new Step(Verb.REUNITE));
+        if (deploying.size() == 2) {
+            steps.add(new Step(Verb.KEEP, pick(deploying)));
+        }
     }
 
     /** Adds this many disturbances, each of which is a deploy or a fault on a host that has none yet. */

@@ -4,11 +4,11 @@ import dev.holdfast.lab.chaos.Evidence.DuplicateAddress;
 import dev.holdfast.lab.chaos.Evidence.LeakedPort;
 import dev.holdfast.lab.chaos.Evidence.LostForwardingEntry;
 import dev.holdfast.lab.chaos.Step.Verb;
-import dev.holdfast.lab.chaos.Violation.LostWrites;
 import dev.holdfast.lab.chaos.Violation.OpenAlert;
 import dev.holdfast.lab.chaos.Violation.Overlap;
 import dev.holdfast.lab.chaos.Violation.Route;
 import dev.holdfast.lab.chaos.Violation.SecondServer;
+import dev.holdfast.lab.chaos.Violation.StartWithoutData;
 import dev.holdfast.lab.chaos.Violation.TaskCount;
 import dev.holdfast.lab.chaos.Violation.Unreachable;
 import dev.holdfast.lab.shop.Store;
@@ -21,29 +21,24 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * The faults of Docker that the chaos test recognizes. Each one needs a recipe that reproduces it without Holdfast, or
- * an upstream issue, which docs/contributing/testing.md lists.
+ * The violations that the chaos test counts separately instead of failing the episode: faults that plain Docker has
+ * too, and a race that the documentation admits. docs/contributing/testing.md lists the evidence for each. None of
+ * them excuses a lost write, a discarded change or a second PostgreSQL server.
  */
 enum KnownFault {
-    /** When a service is updated twice in quick succession, Swarm does not wait for both earlier tasks to stop. */
-    TWO_QUICK_DEPLOYS,
-    /** During the rolling update of a global service, Swarm can start a node's new task beside the old one. */
-    GLOBAL_SERVICE_UPDATE,
+    /** Swarm starts a task beside its predecessor, on a host that was not away and without Holdfast's involvement. */
+    OVERLAP,
     /** After a gap in the gossip, a host fails to restore its forwarding entry for a task (moby/moby#53663). */
     LOST_FORWARDING_ENTRY,
     /** After a timed-out attachment, Docker gives a standalone container an overlay address that is in use. */
     DUPLICATE_OVERLAY_ADDRESS,
     /** A host port stays allocated if Docker dies while it is starting a container (moby/libnetwork#1790). */
-    LEAKED_PORT;
+    LEAKED_PORT,
+    /** A deploy removes a temporary pin, and Swarm starts the task before Holdfast has restored the pin. */
+    DEPLOY_BEFORE_PIN;
 
-    /** Two deploys only explain an overlap if both began at most this long before it. */
-    private static final Duration QUICK = Duration.ofSeconds(60);
-
-    /** Holdfast is a suspect if it acted this long before the event that triggered a fault, or at any time after it. */
-    private static final Duration JUST_BEFORE = Duration.ofSeconds(30);
-
-    /** The steps after which a host has old tasks, from which Holdfast is supposed to keep the new ones apart. */
-    private static final Set<Verb> RETURNS = Set.of(Verb.MEND, Verb.PLUG, Verb.RESUME);
+    /** An absence, a deploy or an action of Holdfast counts as a possible cause for this long. */
+    private static final Duration JUST_BEFORE = Duration.ofMinutes(1);
 
     private static final Set<Verb> CRASHES = Set.of(Verb.OFF, Verb.KILL_DOCKER);
 
@@ -63,11 +58,11 @@ enum KnownFault {
 
     private boolean explains(Violation violation, List<Violation> all, Evidence evidence) {
         return switch (this) {
-            case TWO_QUICK_DEPLOYS ->
+            case OVERLAP ->
                 violation instanceof Overlap overlap
-                        ? followsTwoDeploys(overlap, evidence)
+                        ? isDockersOwn(overlap, evidence)
                         : resultsFromOverlap(violation, all);
-            case GLOBAL_SERVICE_UPDATE -> violation instanceof Overlap overlap && isGlobalUpdate(overlap, evidence);
+            case DEPLOY_BEFORE_PIN -> violation instanceof StartWithoutData start && followsDeploy(start, evidence);
             case LOST_FORWARDING_ENTRY ->
                 violation instanceof Unreachable unreachable
                         && unreachable.hosts().stream()
@@ -83,31 +78,24 @@ enum KnownFault {
         };
     }
 
-    private static boolean followsTwoDeploys(Overlap overlap, Evidence evidence) {
-        List<Instant> deploys = evidence.deploysBefore(overlap.at());
-        return deploys.size() >= 2
-                && deploys.get(1).plus(QUICK).isAfter(overlap.at())
-                && isDockersOwn(overlap, deploys.get(1), evidence);
+    /** Returns the verdict for an episode whose violations this fault explains. */
+    Verdict.Kind verdict() {
+        return this == DEPLOY_BEFORE_PIN ? Verdict.Kind.DOCUMENTED_RACE : Verdict.Kind.KNOWN_DOCKER_FAULT;
     }
 
-    private static boolean isGlobalUpdate(Overlap overlap, Evidence evidence) {
-        List<Instant> deploys = evidence.deploysBefore(overlap.at());
-        return overlap.service().equals(ChaosCluster.GLOBAL_SERVICE)
-                && !deploys.isEmpty()
-                && isDockersOwn(overlap, deploys.getFirst(), evidence);
+    private static boolean followsDeploy(StartWithoutData start, Evidence evidence) {
+        return evidence.deploysBetween(start.at().minus(JUST_BEFORE), start.at()).stream()
+                .anyMatch(deploy -> evidence.wasAway(ChaosCluster.homeOf(start.store()), deploy, deploy)
+                        || evidence.wasAway(start.host(), deploy, deploy));
     }
 
-    /** Returns whether an update caused the overlap, and Holdfast had no part in it but reported it. */
-    private static boolean isDockersOwn(Overlap overlap, Instant deploy, Evidence evidence) {
-        Instant from = deploy.minus(JUST_BEFORE);
+    private static boolean isDockersOwn(Overlap overlap, Evidence evidence) {
+        Instant from = overlap.at().minus(JUST_BEFORE);
         boolean changedByHoldfast = evidence.operations().entrySet().stream()
                 .anyMatch(journal -> journal.getValue().stream()
                         .filter(operation -> operation.ranBetween(from, overlap.at()))
                         .anyMatch(operation -> affects(operation, journal.getKey(), overlap)));
-        return !overlap.earlier().release().equals(overlap.later().release())
-                && !changedByHoldfast
-                && !evidence.wasDisturbed(overlap.host(), RETURNS, from, overlap.at())
-                && overlap.alertKeys().stream().anyMatch(evidence.alerted());
+        return !changedByHoldfast && !evidence.wasAway(overlap.host(), from, overlap.at());
     }
 
     private static boolean affects(JournalEntry operation, String agentHost, Overlap overlap) {
@@ -117,18 +105,14 @@ enum KnownFault {
                         .anyMatch(operation.arguments()::contains);
     }
 
-    /** Only Redis runs without the lock, so nothing excuses harm to PostgreSQL. */
+    /** Redis runs without the lock, so two of its containers are also two servers. */
     private static boolean resultsFromOverlap(Violation violation, List<Violation> all) {
-        List<String> hosts = switch (violation) {
-            case SecondServer second when second.store() == Store.REDIS -> List.of(second.host());
-            case LostWrites lost when lost.store() == Store.REDIS -> lost.hosts();
-            default -> List.of();
-        };
-        // If Redis has run on several hosts, it may have lost the writes by moving away from its volume.
-        return all.stream()
-                .anyMatch(other -> other instanceof Overlap overlap
-                        && overlap.service().equals(ChaosCluster.nameOf(Store.REDIS))
-                        && hosts.equals(List.of(overlap.host())));
+        return violation instanceof SecondServer second
+                && second.store() == Store.REDIS
+                && all.stream()
+                        .anyMatch(other -> other instanceof Overlap overlap
+                                && overlap.service().equals(ChaosCluster.nameOf(Store.REDIS))
+                                && overlap.host().equals(second.host()));
     }
 
     /** Holdfast has a workaround for this fault, so it is to blame if it started the container itself. */

@@ -54,6 +54,8 @@ final class Nemesis {
     /** When the latest fault that needs a repair was injected. */
     private Instant lastFault = Instant.now();
 
+    private ChaosCluster.Disturbance lastPartition = new ChaosCluster.Disturbance(lastFault, new Step(Verb.PARTITION));
+
     Nemesis(ChaosCluster cluster, Checker checker) {
         this.cluster = cluster;
         this.checker = checker;
@@ -89,6 +91,9 @@ final class Nemesis {
             case WAIT -> holdsFor("time to pass", Duration.ofSeconds(Long.parseLong(arguments.getFirst())), () -> true);
             case UNTIL -> await(arguments.getFirst(), arguments.subList(1, arguments.size()));
             case CATALOG -> moveCatalog(arguments.getFirst());
+            case PARTITION -> partition(step);
+            case REUNITE -> reunite(step);
+            case KEEP -> keep(arguments.getFirst());
             case DEPLOY -> deploy(arguments.isEmpty() ? ChaosCluster.MANAGERS : arguments);
             default -> (arguments.isEmpty() ? vipOwners() : arguments).forEach(host -> perform(step.verb(), host));
         }
@@ -114,6 +119,34 @@ final class Nemesis {
         }
     }
 
+    private void partition(Step step) {
+        lastFault = Instant.now();
+        lastPartition = new ChaosCluster.Disturbance(lastFault, step);
+        cluster.disturbances.add(lastPartition);
+        repairs.add(new Step(Verb.REUNITE));
+        cluster.partition(step.arguments());
+    }
+
+    private void reunite(Step step) {
+        // Every host returns to the other side, and either side may be the one that remains.
+        cluster.disturbances.add(
+                new ChaosCluster.Disturbance(Instant.now(), new Step(Verb.REUNITE, ChaosCluster.HOSTS)));
+        repairs.remove(step);
+        cluster.reunite();
+    }
+
+    /** Resolves a conflict in favor of this host, which gives up what the other side changed during the partition. */
+    private void keep(String kept) {
+        ChaosHost host = cluster.host(kept);
+        if (!await("the conflict", UNTIL_LIMIT, () -> host.holdfast("status --json").contains("\"swarm-diverged\""))) {
+            return;
+        }
+        cluster.note(host.holdfast("heal keep " + kept + " --yes"));
+        List<String> minority = lastPartition.step().arguments();
+        cluster.changes.removeIf(change ->
+                change.at().isAfter(lastPartition.at()) && minority.contains(change.host()) != minority.contains(kept));
+    }
+
     /** Deploys a new release through the first of these managers that is intact and has a leader. */
     private void deploy(List<String> managers) {
         Optional<Engine> available = intact(managers).stream()
@@ -122,7 +155,7 @@ final class Nemesis {
                 .findFirst();
         Instant begun = Instant.now();
         boolean accepted = available.map(cluster::deployNewRelease).orElse(false);
-        // A deploy that Docker rejected must not explain an overlap.
+        // A deploy that Docker rejected must not explain a violation.
         if (accepted) {
             cluster.disturbances.add(new ChaosCluster.Disturbance(begun, new Step(Verb.DEPLOY)));
         }

@@ -32,6 +32,12 @@ public record Step(Verb verb, List<String> arguments) {
         /** Pulls the cable. */
         UNPLUG(HOSTS),
         PLUG(HOSTS),
+        /** Separates the hosts from the others, and leaves the witness on their side. */
+        PARTITION(HOSTS),
+        /** Undoes {@link #PARTITION}. */
+        REUNITE(""),
+        /** Acts as the operator: if Holdfast reports that the Swarm has diverged, keeps the state of this manager. */
+        KEEP(HOST),
         /** Suspends the whole host, like a virtual machine. */
         PAUSE(HOSTS),
         RESUME(HOSTS),
@@ -85,6 +91,7 @@ public record Step(Verb verb, List<String> arguments) {
                     switch (this) {
                         case OFF, SHUTDOWN -> ON;
                         case CUT -> MEND;
+                        case PARTITION -> REUNITE;
                         case UNPLUG -> PLUG;
                         case PAUSE -> RESUME;
                         case STOP_AGENT -> START_AGENT;

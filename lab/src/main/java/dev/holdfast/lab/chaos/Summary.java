@@ -44,10 +44,11 @@ final class Summary {
 
     String format() {
         return formatTimes() + "\n" + formatOperations() + "\n"
-                + "Episodes: %d passed, %d with a known Docker fault, %d failed. In this run, %d harmed data.\n"
+                + "Episodes: %d passed, %d with a known Docker fault, %d with a documented race, %d failed. In this run, %d harmed data.\n"
                         .formatted(
                                 count(Verdict.Kind.PASSED),
                                 count(Verdict.Kind.KNOWN_DOCKER_FAULT),
+ count(Verdict.Kind.DOCUMENTED_RACE),
                                 count(Verdict.Kind.FAILED),
                                 harmful);
     }

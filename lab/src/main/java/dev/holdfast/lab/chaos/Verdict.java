@@ -15,6 +15,7 @@ record Verdict(Kind kind, String detail) {
     enum Kind {
         PASSED,
         KNOWN_DOCKER_FAULT,
+        DOCUMENTED_RACE,
         FAILED;
 
         @Override
@@ -33,7 +34,7 @@ record Verdict(Kind kind, String detail) {
             return new Verdict(Kind.PASSED, "");
         }
         return KnownFault.explaining(violations, evidence.get())
-                .map(fault -> new Verdict(Kind.KNOWN_DOCKER_FAULT, fault.toString()))
+                .map(fault -> new Verdict(fault.verdict(), fault.toString()))
                 .orElseGet(() -> failed(violations));
     }
 

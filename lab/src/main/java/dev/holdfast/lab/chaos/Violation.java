@@ -45,12 +45,25 @@ sealed interface Violation {
         }
     }
 
-    /**
-     * A store no longer has writes that it had acknowledged.
-     *
-     * @param hosts every host on which the store has ever started
-     */
-    record LostWrites(Store store, int count, List<String> hosts) implements Harm {
+    /** A store started on a host that does not have its volume. */
+    record StartWithoutData(Store store, String host, Instant at) implements Harm {
+        @Override
+        public String describe() {
+            return "%s started without its data on %s at %s".formatted(store.service(), host, at);
+        }
+    }
+
+    /** The Swarm no longer has a change that it had acknowledged, although no operator gave it up. */
+    record DiscardedChange(ChaosCluster.Change change) implements Harm {
+        @Override
+        public String describe() {
+            return "the Swarm has discarded %s, which %s acknowledged at %s"
+                    .formatted(change.name(), change.host(), change.at());
+        }
+    }
+
+    /** A store no longer has writes that it had acknowledged. */
+    record LostWrites(Store store, int count) implements Harm {
         @Override
         public String describe() {
             return "%s lost %d acknowledged writes".formatted(store.service(), count);

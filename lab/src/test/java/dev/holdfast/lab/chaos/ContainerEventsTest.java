@@ -18,7 +18,7 @@ class ContainerEventsTest {
     void countsStartsBesideAContainerOnTheSameVolume(String events, int overlaps) {
         assertThat(ContainerEvents.findOverlaps(
                         "h1",
-                        events.replaceAll("(shop_\\w+)", "$1 r0 service node").replace("; ", "\n")))
+                        events.replaceAll("(shop_\\w+)", "$1 service node").replace("; ", "\n")))
                 .hasSize(overlaps);
     }
 }

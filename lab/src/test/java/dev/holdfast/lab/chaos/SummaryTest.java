@@ -42,7 +42,7 @@ class SummaryTest {
                 force            none                         1 running
                 pause            away                         1 failure, 1 success
 
-                Episodes: 2 passed, 0 with a known Docker fault, 1 failed. In this run, 1 harmed data.
+                Episodes: 2 passed, 0 with a known Docker fault, 0 with a documented race, 1 failed. In this run, 1 harmed data.
                 """);
     }
 

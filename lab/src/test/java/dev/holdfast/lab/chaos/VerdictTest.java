@@ -4,18 +4,21 @@ import static dev.holdfast.lab.shop.Store.POSTGRES;
 import static dev.holdfast.lab.shop.Store.REDIS;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.lab.chaos.ChaosCluster.Change;
 import dev.holdfast.lab.chaos.ChaosCluster.Disturbance;
 import dev.holdfast.lab.chaos.ContainerEvents.Container;
 import dev.holdfast.lab.chaos.Evidence.DuplicateAddress;
 import dev.holdfast.lab.chaos.Evidence.LeakedPort;
 import dev.holdfast.lab.chaos.Evidence.LostForwardingEntry;
 import dev.holdfast.lab.chaos.Evidence.Symptom;
+import dev.holdfast.lab.chaos.Violation.DiscardedChange;
 import dev.holdfast.lab.chaos.Violation.LostWrites;
 import dev.holdfast.lab.chaos.Violation.OpenAlert;
 import dev.holdfast.lab.chaos.Violation.Other;
 import dev.holdfast.lab.chaos.Violation.Overlap;
 import dev.holdfast.lab.chaos.Violation.Route;
 import dev.holdfast.lab.chaos.Violation.SecondServer;
+import dev.holdfast.lab.chaos.Violation.StartWithoutData;
 import dev.holdfast.lab.chaos.Violation.TaskCount;
 import dev.holdfast.lab.chaos.Violation.Unreachable;
 import dev.holdfast.lab.chaos.Violation.Unreadable;
@@ -40,53 +43,50 @@ class VerdictTest {
     private static final String RESTART = "\"action\":\"restart-docker\"";
 
     static Stream<Arguments> overlaps() {
-        String known = "two-quick-deploys";
+        String known = "overlap";
+        String activation = "\"action\":\"activate\",\"subject\":\"node4\"";
+        String requeue = "\"action\":\"requeue\",\"subject\":\"id1\"";
+        String longRestart = RESTART + ",\"begun\":\"" + at(5) + "\"";
         return Stream.of(
-                row("two deploys", twoDeploys(), known),
-                row("a second Redis server", twoDeploys().with(new SecondServer(REDIS, "h4")), known),
-                row("writes lost by Redis", twoDeploys().with(new LostWrites(REDIS, 9, List.of("h4"))), known),
-                row("two services", twoDeploys().overlap("shop_collector", "r2").alert(key("collector")), known),
-                row("a pause long before", twoDeploys().operation(50, "h1", PAUSE_H4), known),
-                row("a pause afterward", twoDeploys().operation(101, "h1", PAUSE_H4), known),
-                row("a canceled pause", twoDeploys().operation(96, "h1", PAUSE_H4 + ",\"result\":\"canceled\""), known),
-                row("a restart of another host", twoDeploys().operation(96, "h1", RESTART), known),
-                row("a pause just before", twoDeploys().operation(70, "h1", PAUSE_H4), FAILED),
+                row("no cause at all", overlap(), known),
+                row("a second Redis server", overlap().with(new SecondServer(REDIS, "h4")), known),
+                row("two services", overlap().overlap("shop_collector"), known),
+                row("a pause long before", overlap().operation(39, "h1", PAUSE_H4), known),
+                row("a pause afterward", overlap().operation(101, "h1", PAUSE_H4), known),
+                row("a canceled pause", overlap().operation(96, "h1", PAUSE_H4 + ",\"result\":\"canceled\""), known),
+                row("a restart of another host", overlap().operation(96, "h1", RESTART), known),
+                row("a return long before", overlap().step(10, "cut h4").step(39, "mend h4"), known),
+                row("another host is away", overlap().step(90, "cut h1"), known),
+                row("a departure afterward", overlap().step(101, "cut h4"), known),
+                row("a pause just before", overlap().operation(41, "h1", PAUSE_H4), FAILED),
+                row("an activation", overlap().operation(99, "h2", activation), FAILED),
+                row("a requeue", overlap().operation(99, "h2", requeue), FAILED),
+                row("a forced recovery", overlap().operation(80, "h1", "\"action\":\"force\""), FAILED),
+                row("a long restart", overlap().operation(45, "h4", longRestart), FAILED),
+                row("a return just before", overlap().step(10, "cut h4").step(41, "mend h4"), FAILED),
+                row("a host that is still away", overlap().step(10, "partition h1 h4"), FAILED),
+                row("writes lost by Redis", overlap().with(new LostWrites(REDIS, 9)), FAILED),
+                row("a second Redis elsewhere", overlap().with(new SecondServer(REDIS, "h2")), FAILED),
+                row("a second PostgreSQL server", overlap().with(new SecondServer(POSTGRES, "h4")), FAILED),
+                row("unreadable writes", overlap().with(new Unreadable(REDIS)), FAILED),
+                row("an unrelated violation", overlap().with(new Other("h2 is ready, pause")), FAILED));
+    }
+
+    static Stream<Arguments> races() {
+        String known = "deploy-before-pin";
+        return Stream.of(
+                row("a deploy in an outage", emptyRedis().step(10, "off h4").step(95, "deploy"), known),
+                row("a deploy on the minority", emptyRedis().step(10, "partition h2").step(95, "deploy"), known),
+                row("no deploy", emptyRedis().step(10, "off h4"), FAILED),
+                row("a deploy long before", emptyRedis().step(10, "off h4").step(30, "deploy"), FAILED),
+                row("a deploy before the outage", emptyRedis().step(70, "deploy").step(80, "off h4"), FAILED),
                 row(
-                        "an activation",
-                        twoDeploys().operation(99, "h2", "\"action\":\"activate\",\"subject\":\"node4\""),
+                        "a lost write",
+                        emptyRedis().step(10, "off h4").step(95, "deploy").with(new LostWrites(REDIS, 1)),
                         FAILED),
                 row(
-                        "a requeue",
-                        twoDeploys().operation(99, "h2", "\"action\":\"requeue\",\"subject\":\"id1\""),
-                        FAILED),
-                row("a forced recovery", twoDeploys().operation(80, "h1", "\"action\":\"force\""), FAILED),
-                row(
-                        "a long restart",
-                        twoDeploys().operation(80, "h4", RESTART + ",\"begun\":\"" + at(5) + "\""),
-                        FAILED),
-                row("a host that returned without a hold", twoDeploys().step(98, "mend h4"), FAILED),
-                row("no alert", twoDeploys().withoutAlerts(), FAILED),
-                row(
-                        "an alert about another container",
-                        twoDeploys().withoutAlerts().alert("volume-shared/shop_redis/x"),
-                        FAILED),
-                row("one deploy", redisOverlap().step(95, "deploy"), FAILED),
-                row("two slow deploys", redisOverlap().step(30, "deploy").step(95, "deploy"), FAILED),
-                row("a deploy afterward", redisOverlap().step(95, "deploy").step(105, "deploy"), FAILED),
-                row("Redis on two hosts", twoDeploys().with(new LostWrites(REDIS, 9, List.of("h2", "h4"))), FAILED),
-                row("a second Redis elsewhere", twoDeploys().with(new SecondServer(REDIS, "h2")), FAILED),
-                row("a second PostgreSQL server", twoDeploys().with(new SecondServer(POSTGRES, "h4")), FAILED),
-                row("writes lost by PostgreSQL", twoDeploys().with(new LostWrites(POSTGRES, 1, List.of("h4"))), FAILED),
-                row("unreadable writes", twoDeploys().with(new Unreadable(REDIS)), FAILED),
-                row("an unrelated violation", twoDeploys().with(new Other("h2 is ready, pause")), FAILED),
-                row("lost writes alone", new Case().with(new LostWrites(REDIS, 9, List.of("h4"))), FAILED),
-                row("a global update", globalUpdate("r1"), "global-service-update"),
-                row("a task of the same release", globalUpdate("r0"), FAILED),
-                row("a global update on a paused node", globalUpdate("r1").operation(90, "h1", PAUSE_H4), FAILED),
-                row("a global update without an alert", globalUpdate("r1").withoutAlerts(), FAILED),
-                row(
-                        "a global update and lost writes",
-                        globalUpdate("r1").with(new LostWrites(REDIS, 9, List.of("h4"))),
+                        "a discarded change",
+                        new Case().step(95, "deploy").with(new DiscardedChange(new Change("r1", "h1", at(95)))),
                         FAILED));
     }
 
@@ -97,11 +97,11 @@ class VerdictTest {
                 row("an entry for another service", lostEntry("h2", "redis"), FAILED),
                 row(
                         "a lost entry and a lost write",
-                        lostEntry("h2", "catalog").with(new LostWrites(POSTGRES, 1, List.of("h1"))),
+                        lostEntry("h2", "catalog").with(new LostWrites(POSTGRES, 1)),
                         FAILED),
                 row(
                         "two different faults",
-                        twoDeploys().with(catalogAt("h2")).symptom(new LostForwardingEntry("h2", "catalog")),
+                        overlap().with(catalogAt("h2")).symptom(new LostForwardingEntry("h2", "catalog")),
                         FAILED),
                 row("a duplicate address", duplicate("catalog"), "duplicate-overlay-address"),
                 row(
@@ -128,14 +128,15 @@ class VerdictTest {
     }
 
     @ParameterizedTest
-    @MethodSource({"overlaps", "networkFaults"})
+    @MethodSource({"overlaps", "races", "networkFaults"})
     void excusesOnlyWhatOneKnownFaultExplains(Case episode, String expected) {
         Verdict verdict = episode.judge();
 
         if (expected.equals(FAILED)) {
             assertThat(verdict.kind()).isEqualTo(Verdict.Kind.FAILED);
         } else {
-            assertThat(verdict).isEqualTo(new Verdict(Verdict.Kind.KNOWN_DOCKER_FAULT, expected));
+            Verdict.Kind kind = expected.equals("deploy-before-pin") ? Verdict.Kind.DOCUMENTED_RACE : Verdict.Kind.KNOWN_DOCKER_FAULT;
+            assertThat(verdict).isEqualTo(new Verdict(kind, expected));
         }
     }
 
@@ -149,16 +150,12 @@ class VerdictTest {
         return Arguments.argumentSet(name, episode, expected);
     }
 
-    private static Case redisOverlap() {
-        return new Case().overlap("shop_redis", "r2").alert(key("redis"));
+    private static Case overlap() {
+        return new Case().overlap("shop_redis");
     }
 
-    private static Case twoDeploys() {
-        return redisOverlap().step(90, "deploy").step(95, "deploy");
-    }
-
-    private static Case globalUpdate(String release) {
-        return new Case().step(95, "deploy").overlap("shop_collector", release).alert(key("collector"));
+    private static Case emptyRedis() {
+        return new Case().with(new StartWithoutData(REDIS, "h2", at(100)));
     }
 
     private static Case lostEntry(String host, String service) {
@@ -184,10 +181,6 @@ class VerdictTest {
         return new Unreachable("catalog", Route.HOST_ADDRESS, host, List.of(host));
     }
 
-    private static String key(String service) {
-        return "volume-shared/shop_" + service + "/0123456789ab";
-    }
-
     private static Instant at(int second) {
         return Instant.ofEpochSecond(second);
     }
@@ -205,10 +198,9 @@ class VerdictTest {
             return this;
         }
 
-        Case overlap(String service, String newRelease) {
-            Container earlier = new Container("0123456789abcdef", service, "r0", "id1", "node4");
-            return with(new Overlap(
-                    "h4", at(100), earlier, new Container("fedcba9876543210", service, newRelease, "id1", "node4")));
+        Case overlap(String service) {
+            Container earlier = new Container("0123456789abcdef", service, "id1", "node4");
+            return with(new Overlap("h4", at(100), earlier, new Container("fedcba9876543210", service, "id1", "node4")));
         }
 
         Case step(int second, String step) {
