@@ -1,5 +1,5 @@
 # Builds the Holdfast container image, including the released one. See docs/how-to/install.md.
-ARG BUILD_IMAGE=maven:3.9-eclipse-temurin-25
+ARG BUILD_IMAGE=maven:3.10-eclipse-temurin-25
 ARG BASE_IMAGE=debian:trixie-slim
 
 FROM ${BUILD_IMAGE} AS build

@@ -52,7 +52,7 @@
     <picocli.version>4.7.7</picocli.version>
     <!-- Must match the version that Micrometer depends on. -->
     <prometheus.version>1.10.0</prometheus.version>
-    <record-builder.version>52</record-builder.version>
+    <record-builder.version>53</record-builder.version>
     <slf4j.version>2.0.20</slf4j.version>
     <typesafe-config.version>1.4.10</typesafe-config.version>
 
@@ -282,16 +282,11 @@
           <configuration>
             <parameters>true</parameters>
             <showWarnings>true</showWarnings>
-            <compilerArgs>
-              <!-- With a toolchain, javac runs in a separate process, which needs the same JVM options as Maven. -->
-              <arg>-J-XX:VMOptionsFile=${maven.multiModuleProjectDirectory}/.mvn/jvm.config</arg>
-            </compilerArgs>
           </configuration>
         </plugin>
         <plugin>
           <artifactId>maven-surefire-plugin</artifactId>
-          <!-- 3.7 needs Maven 3.9. Debian 12 and Ubuntu 24.04 have 3.8. -->
-          <version>3.6.1</version>
+          <version>3.7.0</version>
           <configuration>
             <argLine>@{argLine} ${holdfast.tests.options} ${holdfast.tests.compiler}</argLine>
             <skipTests>${holdfast.tests.skip-modules}</skipTests>
@@ -351,8 +346,7 @@
         <plugin>
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>exec-maven-plugin</artifactId>
-          <!-- 3.7 needs Maven 3.9. -->
-          <version>3.6.4</version>
+          <version>3.8.1</version>
         </plugin>
         <plugin>
           <artifactId>maven-install-plugin</artifactId>
@@ -387,7 +381,7 @@
         </plugin>
         <plugin>
           <artifactId>maven-enforcer-plugin</artifactId>
-          <version>3.7.0</version>
+          <version>3.8.0</version>
           <executions>
             <execution>
               <id>build-environment</id>
@@ -397,8 +391,12 @@
               <configuration>
                 <rules>
                   <requireMavenVersion>
-                    <version>3.6.3</version>
+                    <version>3.10</version>
                   </requireMavenVersion>
+                  <requireJavaVersion>
+                    <version>25</version>
+                    <message>Holdfast needs a JDK 25. Use ./maven, which finds or downloads one.</message>
+                  </requireJavaVersion>
                   <requireUpperBoundDeps/>
                 </rules>
               </configuration>
@@ -497,55 +495,6 @@
   </build>
 
   <profiles>
-    <!-- If Maven runs on an older Java, use an installed JDK 25 to compile, test and build the runtime image. -->
-    <profile>
-      <id>toolchain</id>
-      <activation>
-        <jdk>(,25)</jdk>
-      </activation>
-      <properties>
-        <!-- The formatter uses the parser of the Java that runs Maven, which is too old here. -->
-        <spotless.check.skip>true</spotless.check.skip>
-      </properties>
-      <build>
-        <plugins>
-          <!-- Prints how to install a JDK 25 if none is found. It does not fail, because the next plugin looks in more places. -->
-          <plugin>
-            <groupId>org.codehaus.mojo</groupId>
-            <artifactId>exec-maven-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>jdk-advice</id>
-                <inherited>false</inherited>
-                <phase>validate</phase>
-                <goals>
-                  <goal>exec</goal>
-                </goals>
-                <configuration>
-                  <executable>sh</executable>
-                  <commandlineArgs>-c ".mvn/find-jdk --installed >/dev/null || true"</commandlineArgs>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-          <!-- This goal is thread-safe but not marked as such, so .mvn/jvm.config silences Maven's warning. -->
-          <plugin>
-            <artifactId>maven-toolchains-plugin</artifactId>
-            <version>3.3.0</version>
-            <executions>
-              <execution>
-                <goals>
-                  <goal>select-jdk-toolchain</goal>
-                </goals>
-                <configuration>
-                  <version>[25,)</version>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
     <!-- Runs all tests that do not need root, and measures their coverage. -->
     <profile>
       <id>coverage</id>

@@ -230,8 +230,6 @@
                 <JAVA_HOME>${java.home}</JAVA_HOME>
                 <OUTPUT_TIMESTAMP>${project.build.outputTimestamp}</OUTPUT_TIMESTAMP>
               </environmentVariables>
-              <!-- If a toolchain is configured, it overrides the JAVA_HOME above. -->
-              <toolchainJavaHomeEnvName>JAVA_HOME</toolchainJavaHomeEnvName>
             </configuration>
           </execution>
         </executions>

@@ -1,7 +1,7 @@
 # shellcheck shell=bash disable=SC2154
-# Prepares this machine for a job: the JDK, Maven, and the programs that the tests run.
+# Prepares this machine for a job: the JDK, and the programs that the tests run.
 
-# setup [lab]: finds or installs the JDK and Maven, and with "lab" also the programs that test hosts need.
+# setup [lab]: finds or installs the JDK, and with "lab" also the programs that test hosts need.
 setup() {
   local obstacle
   if [ "${1:-}" = lab ]; then
@@ -11,8 +11,8 @@ setup() {
   check_output_owner
   if can_install; then
     .mvn/find-jdk --installed >/dev/null 2>&1 || install_jdk
-    # Without root, ./maven downloads Maven. The training run for the AOT cache needs ip.
-    tools mvn:maven ip:iproute2
+    # The training run for the AOT cache needs ip, and ./maven needs curl to download Maven.
+    tools ip:iproute2 curl:curl
   fi
   JAVA_HOME=$(.mvn/find-jdk)
   export JAVA_HOME
