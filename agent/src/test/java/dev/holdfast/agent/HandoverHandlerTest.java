@@ -136,7 +136,9 @@ class HandoverHandlerTest {
     @Test
     void failsForUnknownInstance() {
         assertThat(handOver("VI_9")).isEqualTo(ExitCode.FAILED);
-        assertThat(err.toString()).startsWith("holdfast: there is no instance VI_9");
+        assertThat(err.toString())
+                .startsWith("holdfast: there is no instance VI_9")
+                .contains("--to HOST");
     }
 
     @Test

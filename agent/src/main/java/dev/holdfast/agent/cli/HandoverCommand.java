@@ -34,7 +34,7 @@ record HandoverCommand(Output output) implements Subcommand {
                 .addPositional(CommonOptions.argument(
                         "INSTANCE",
                         "0..1",
-                        "VRRP instance to hand over (default: all instances for which this host is MASTER)"))
+                        "VRRP instance to hand over (default: all that this host owns, or all with --to)"))
                 .addOption(CommonOptions.option(
                         "--to", "HOST", "Host that takes over (default: the BACKUP with the highest priority)"))
                 .addOption(CommonOptions.jsonOption())

@@ -40,7 +40,7 @@ record HistoryCommand(Output output) implements Subcommand {
                 .addOption(CommonOptions.option(
                         "--since",
                         "TIME",
-                        "Show only the events since a time, such as 30m, 2d, 14:30, 2027-01-05 or '2027-01-05 14:30'"))
+                        "Show only the events since TIME, such as 14:30, 30m, 2d, 2027-01-05 or 2027-01-05T14:30"))
                 .addOption(OptionSpec.builder("-n", "--tail")
                         .paramLabel("COUNT")
                         .type(int.class)

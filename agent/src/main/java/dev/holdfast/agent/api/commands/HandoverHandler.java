@@ -65,7 +65,8 @@ public final class HandoverHandler {
             onHandedOver.run();
         }
         if (outcomes.isEmpty()) {
-            throw new ControlException("this host is not the MASTER of any instance, so there is nothing to hand over");
+            throw new ControlException("this host is not the MASTER of any instance, so there is nothing to hand over."
+                    + " To move the VIPs from another host, use --to HOST");
         }
         return outcomes;
     }
@@ -75,7 +76,10 @@ public final class HandoverHandler {
         try {
             return engine.apply(instance).get();
         } catch (ExecutionException e) {
-            if (e.getCause() instanceof IllegalArgumentException || e.getCause() instanceof EngineException) {
+            if (e.getCause() instanceof IllegalArgumentException unknownInstance) {
+                throw new ControlException(unknownInstance.getMessage() + ". To name a host, use --to HOST");
+            }
+            if (e.getCause() instanceof EngineException) {
                 throw new ControlException(String.valueOf(e.getCause().getMessage()));
             }
             throw new IllegalStateException("the handover failed", e);
