@@ -253,7 +253,8 @@ class DoctorTest {
         Command.Output doctor = a.run("unshare", "--mount", "sh", "-c", holdfast + " doctor -c " + config);
 
         assertThat(findings(doctor)).containsExactly("wifi-settings");
-        assertThat(doctor.out()).contains("{ down-timer-adverts = 8, vip-lifetime = 4s }");
+        // The configuration advertises ten times per second.
+        assertThat(doctor.out()).contains("{ down-timer-adverts = 80, vip-lifetime = 2s }");
         assertThat(a.exec("unshare", "--mount", "sh", "-c", holdfast + " init --output - --vip " + Router.VIP))
                 .contains("down-timer-adverts = 8");
     }

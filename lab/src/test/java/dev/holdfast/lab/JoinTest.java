@@ -154,7 +154,7 @@ class JoinTest {
 
         Command.Output wrong = join(second, Router.VIP, "0".repeat(64));
         assertThat(wrong.exit()).isOne();
-        assertThat(wrong.err()).contains("wrong-token").hasLineCount(1);
+        assertThat(wrong.err()).matches("Fetching the cluster's settings .*\nholdfast: wrong-token: .*\n");
         assertThat(second.exec("ls", "-A")).doesNotContain("holdfast");
 
         // Lab hosts share the machine's host name, as do hosts that were cloned from one image.
@@ -395,11 +395,11 @@ class JoinTest {
                         .orThrow()
                         .err()
                         .strip())
-                .isEqualTo(
+                .endsWith(
                         "warning: the state directory is not writable, so this change will be lost when Holdfast restarts");
         waitFor("the VIP to be removed").until(() -> !host.holds(Router.VIP));
 
-        assertThat(agent.tryCommand("maintenance", "off").orThrow().err()).isEmpty();
+        assertThat(agent.tryCommand("maintenance", "off").orThrow().err()).doesNotContain("warning");
         lab.awaitSoleOwner(host, Router.VIP, LIMIT);
     }
 

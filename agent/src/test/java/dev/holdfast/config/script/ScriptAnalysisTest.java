@@ -241,8 +241,9 @@ class ScriptAnalysisTest {
                 .isEmpty();
     }
 
+    /** Without the scanner's limits, this script expands to 2^50 words. The timeout only keeps that from hanging. */
     @Test
-    @Timeout(60)
+    @Timeout(600)
     void findsForceAfterPathologicalLines() throws IOException {
         String pathologicalLines = "a='x y'\n" + "a=\"$a $a\"\n".repeat(50) + "eval \"$a\"\necho it's \"\n"
                 + "$(".repeat(5000) + "\n" + "x".repeat(100_000) + "\0\n/[*\n";

@@ -245,7 +245,8 @@ final class ChaosCluster {
             redisRelease = release;
         }
         Change change = new Change("release-" + release, manager.host().name(), Instant.now());
-        if (client.succeeds("timeout", "30", "docker", "-H", manager.url(), "config", "create", change.name(), "stack.yml")) {
+        if (client.succeeds(
+                "timeout", "30", "docker", "-H", manager.url(), "config", "create", change.name(), "stack.yml")) {
             changes.add(change);
         }
         boolean accepted = deploy(manager);
@@ -288,7 +289,8 @@ final class ChaosCluster {
     void partition(List<String> minority) {
         List<Host> first = new ArrayList<>(List.of(client, testbed.gateway()));
         List<Host> second = new ArrayList<>(List.of(client));
-        HOSTS.forEach(name -> (minority.contains(name) ? first : second).add(engine(name).host()));
+        HOSTS.forEach(name ->
+                (minority.contains(name) ? first : second).add(engine(name).host()));
         new SwitchFilter(lab).split(List.of(first, second));
     }
 

@@ -61,7 +61,9 @@ public final class ChaosSoak implements Callable<Integer> {
             description = "Failover tool to test: holdfast, or keepalived for a plain Swarm")
     private FailoverTool tool = FailoverTool.HOLDFAST;
 
-    @CommandLine.Option(names = "--pinned", description = "Run holdfast pin, instead of leaving Redis to temporary pins")
+    @CommandLine.Option(
+            names = "--pinned",
+            description = "Run holdfast pin, instead of leaving Redis to temporary pins")
     private boolean pinned;
 
     @CommandLine.Option(
@@ -263,7 +265,9 @@ public final class ChaosSoak implements Callable<Integer> {
             new ResultsFile(results.get()).append(planned.seed().orElseThrow(), verdict, stage.dockerVersion());
         }
         violations.forEach(violation -> lines.add(violation.describe()));
-        String fault = verdict.kind() == Verdict.Kind.PASSED || verdict.kind() == Verdict.Kind.FAILED ? "" : " (" + verdict.detail() + ")";
+        String fault = verdict.kind() == Verdict.Kind.PASSED || verdict.kind() == Verdict.Kind.FAILED
+                ? ""
+                : " (" + verdict.detail() + ")";
         String text = "%s%s, %s: %s\n%s"
                 .formatted(
                         verdict.kind(),

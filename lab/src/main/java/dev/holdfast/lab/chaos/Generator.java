@@ -121,10 +121,12 @@ final class Generator {
         String forcing = pick(majority);
         majority.remove(forcing);
         steps.add(new Step(Verb.CATALOG, pick(majority)));
-        steps.add(new Step(Verb.PARTITION, chance(50) ? List.of(forcing) : List.of(forcing, pick(ChaosCluster.WORKERS))));
+        steps.add(
+                new Step(Verb.PARTITION, chance(50) ? List.of(forcing) : List.of(forcing, pick(ChaosCluster.WORKERS))));
         steps.add(new Step(Verb.UNTIL, "force"));
         steps.add(new Step(Verb.UNTIL, "activate"));
-        List<String> deploying = Stream.of(forcing, pick(majority)).filter(_ -> chance(67)).toList();
+        List<String> deploying =
+                Stream.of(forcing, pick(majority)).filter(_ -> chance(67)).toList();
         for (String manager : deploying) {
             waitUpTo(10);
             steps.add(new Step(Verb.DEPLOY, manager));

@@ -48,7 +48,7 @@ final class Summary {
                         .formatted(
                                 count(Verdict.Kind.PASSED),
                                 count(Verdict.Kind.KNOWN_DOCKER_FAULT),
- count(Verdict.Kind.DOCUMENTED_RACE),
+                                count(Verdict.Kind.DOCUMENTED_RACE),
                                 count(Verdict.Kind.FAILED),
                                 harmful);
     }

@@ -76,10 +76,16 @@ class VerdictTest {
         String known = "deploy-before-pin";
         return Stream.of(
                 row("a deploy in an outage", emptyRedis().step(10, "off h4").step(95, "deploy"), known),
-                row("a deploy on the minority", emptyRedis().step(10, "partition h2").step(95, "deploy"), known),
+                row(
+                        "a deploy on the minority",
+                        emptyRedis().step(10, "partition h2").step(95, "deploy"),
+                        known),
                 row("no deploy", emptyRedis().step(10, "off h4"), FAILED),
                 row("a deploy long before", emptyRedis().step(10, "off h4").step(30, "deploy"), FAILED),
-                row("a deploy before the outage", emptyRedis().step(70, "deploy").step(80, "off h4"), FAILED),
+                row(
+                        "a deploy before the outage",
+                        emptyRedis().step(70, "deploy").step(80, "off h4"),
+                        FAILED),
                 row(
                         "a lost write",
                         emptyRedis().step(10, "off h4").step(95, "deploy").with(new LostWrites(REDIS, 1)),
@@ -135,7 +141,9 @@ class VerdictTest {
         if (expected.equals(FAILED)) {
             assertThat(verdict.kind()).isEqualTo(Verdict.Kind.FAILED);
         } else {
-            Verdict.Kind kind = expected.equals("deploy-before-pin") ? Verdict.Kind.DOCUMENTED_RACE : Verdict.Kind.KNOWN_DOCKER_FAULT;
+            Verdict.Kind kind = expected.equals("deploy-before-pin")
+                    ? Verdict.Kind.DOCUMENTED_RACE
+                    : Verdict.Kind.KNOWN_DOCKER_FAULT;
             assertThat(verdict).isEqualTo(new Verdict(kind, expected));
         }
     }
@@ -200,7 +208,8 @@ class VerdictTest {
 
         Case overlap(String service) {
             Container earlier = new Container("0123456789abcdef", service, "id1", "node4");
-            return with(new Overlap("h4", at(100), earlier, new Container("fedcba9876543210", service, "id1", "node4")));
+            return with(
+                    new Overlap("h4", at(100), earlier, new Container("fedcba9876543210", service, "id1", "node4")));
         }
 
         Case step(int second, String step) {

@@ -29,8 +29,15 @@ class StateFileFormatTest {
 
     @Test
     void opensPersistentStateOfEarlierRelease() throws IOException {
-        assertThat(GoldenFiles.stateDirectory().load("memory-0.9.0.json", PersistentState.class))
-                .contains(new SampleFactory().create(PersistentState.class));
+        PersistentState state = GoldenFiles.stateDirectory()
+                .load("memory-0.9.0.json", PersistentState.class)
+                .orElseThrow();
+
+        assertThat(state.knownVolumes()).isEmpty();
+        assertThat(state)
+                .usingRecursiveComparison()
+                .ignoringFields("knownVolumes")
+                .isEqualTo(new SampleFactory().create(PersistentState.class));
     }
 
     @Test

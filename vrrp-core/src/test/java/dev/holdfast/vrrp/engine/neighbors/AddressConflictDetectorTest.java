@@ -53,6 +53,7 @@ class AddressConflictDetectorTest {
     @Test
     void limitsReportsOfForgedHosts() {
         claim(1.0, 7);
+        claim(3.0, 7);
         long listener = LongStream.range(0, 10_000).filter(mac -> claim(5, mac)).count();
         assertThat(listener).isBetween(2L, 10L);
         assertThat(watch.current()).singleElement().returns("mac 9999", VipConflict::mac);
