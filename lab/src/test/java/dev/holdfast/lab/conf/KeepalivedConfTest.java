@@ -12,7 +12,6 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -52,15 +51,17 @@ class KeepalivedConfTest {
     }
 
     static List<Path> foreign() throws IOException {
+        if (System.getProperty(DIRECTORY) == null) {
+            return List.of();
+        }
         try (Stream<Path> files = Files.list(Path.of(System.getProperty(DIRECTORY)))) {
             return files.filter(Files::isRegularFile).sorted().toList();
         }
     }
 
     /** Compares the files in a directory of your choice. Files that keepalived rejects are reported as skipped. */
-    @ParameterizedTest
+    @ParameterizedTest(allowZeroInvocations = true)
     @MethodSource("foreign")
-    @EnabledIfSystemProperty(named = DIRECTORY, matches = ".+")
     void readsDirectoryOfFilesLikeKeepalived(Path file) throws IOException {
         String text = ForeignConf.withStubs(new String(Files.readAllBytes(file), StandardCharsets.UTF_8));
         Comparison onItsHost = new Comparison(directory, ForeignConf.interfaces(text));
