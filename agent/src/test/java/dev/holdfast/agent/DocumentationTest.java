@@ -133,8 +133,10 @@ class DocumentationTest {
     }
 
     static Stream<String> commandsInProse() throws IOException {
-        return argumentsOf(
-                pages().stream().flatMap(page -> COMMAND_IN_PROSE.matcher(page).results()));
+        // The synopses in the command reference are generated from the parser.
+        return argumentsOf(pages().stream()
+                .flatMap(page -> COMMAND_IN_PROSE.matcher(page).results())
+                .filter(command -> !command.group().contains("[OPTIONS]")));
     }
 
     private static Stream<String> argumentsOf(Stream<MatchResult> commands) {

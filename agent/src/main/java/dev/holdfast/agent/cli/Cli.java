@@ -244,16 +244,18 @@ public final class Cli {
 
     private ExitCode execute(ParseResult root) throws ConfigException, ControlException, InterruptedException {
         ParseResult parsed = root;
+        boolean help = root.isUsageHelpRequested();
         while (parsed.hasSubcommand()) {
             parsed = parsed.subcommand();
+            help |= parsed.isUsageHelpRequested();
         }
         CommandSpec command = parsed.commandSpec();
-        if (parsed.isUsageHelpRequested()) {
+        if (help) {
             command.commandLine().usage(output.out(), CommandLine.Help.Ansi.OFF);
             return ExitCode.DONE;
         }
         String name = command.qualifiedName(" ").replaceFirst("^holdfast ?", "");
-        if (parsed.hasMatchedOption(VERSION)) {
+        if (root.hasMatchedOption(VERSION)) {
             name = "version";
         }
         Subcommand subcommand = commands.get(name);

@@ -72,7 +72,11 @@ record MaintenanceCommand(Output output, boolean on) implements Subcommand {
         }
         String subject = remote.orElse("This host");
         if (!on) {
-            output.out().println(subject + " is no longer in maintenance mode.");
+            output.out()
+                    .println(subject
+                            + (host.isInMaintenance()
+                                    ? " is no longer in maintenance mode."
+                                    : " was not in maintenance mode."));
             return ExitCode.DONE;
         }
         output.out()

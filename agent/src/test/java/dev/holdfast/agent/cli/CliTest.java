@@ -98,13 +98,20 @@ class CliTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"help status, status --help", "help heal now, heal now --help"})
+    @CsvSource({
+        "help status, status --help",
+        "help heal now, heal now --help",
+        "--help run, run --help",
+        "heal -h now, heal now --help"
+    })
     void treatsHelpCommandLikeHelpOption(String line, String equivalentLine) {
         assertThat(run(line.split(" "))).isEqualTo(ExitCode.DONE);
         String help = out.toString();
         out.getBuffer().setLength(0);
         assertThat(run(equivalentLine.split(" "))).isEqualTo(ExitCode.DONE);
-        assertThat(help).isEqualTo(out.toString()).startsWith("Usage: holdfast " + line.substring("help ".length()));
+        assertThat(help)
+                .isEqualTo(out.toString())
+                .startsWith("Usage: holdfast " + equivalentLine.replace(" --help", ""));
     }
 
     @ParameterizedTest

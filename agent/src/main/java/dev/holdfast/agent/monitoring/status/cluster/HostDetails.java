@@ -35,7 +35,8 @@ final class HostDetails {
         if (!agent.isResponding() && liveness != Host.Liveness.NO_AGENT) {
             details.add(describeAbsence(agent, now));
         } else if (agent.isInMaintenance()) {
-            details.add("to end maintenance mode, run on " + agent.name() + ": sudo holdfast maintenance off");
+            details.add("to end maintenance mode, run on " + agent.name()
+                    + " or a manager: sudo holdfast maintenance off " + agent.name());
         } else {
             agent.instances().stream()
                     .flatMap(instance -> instance.faults().stream())
