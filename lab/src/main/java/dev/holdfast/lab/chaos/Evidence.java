@@ -66,6 +66,18 @@ record Evidence(
         return away;
     }
 
+    /** Returns whether a partition separated the two hosts throughout this interval. */
+    boolean wereSeparated(String first, String second, Instant from, Instant to) {
+        return disturbances.reversed().stream()
+                .filter(disturbance -> disturbance.at().isBefore(to))
+                .filter(disturbance -> Set.of(Verb.PARTITION, Verb.REUNITE)
+                        .contains(disturbance.step().verb()))
+                .limit(1)
+                .filter(latest -> latest.at().isBefore(from))
+                .map(latest -> latest.step().arguments())
+                .anyMatch(side -> side.contains(first) != side.contains(second));
+    }
+
     /** Returns whether one of these verbs was performed on the host in this interval. */
     boolean wasDisturbed(String host, Set<Verb> verbs, Instant from, Instant to) {
         return disturbances.stream()

@@ -94,6 +94,9 @@ enum KnownFault {
         boolean changedByHoldfast = evidence.operations().entrySet().stream()
                 .anyMatch(journal -> journal.getValue().stream()
                         .filter(operation -> operation.ranBetween(from, overlap.at()))
+                        // An operation on the other side of a partition changes another copy of the Swarm.
+                        .filter(operation -> !evidence.wereSeparated(
+                                journal.getKey(), overlap.host(), operation.begun(), overlap.at()))
                         .anyMatch(operation -> affects(operation, journal.getKey(), overlap)));
         return !changedByHoldfast && !evidence.wasAway(overlap.host(), from, overlap.at());
     }

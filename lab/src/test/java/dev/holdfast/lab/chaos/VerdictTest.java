@@ -58,6 +58,18 @@ class VerdictTest {
                 row("a return long before", overlap().step(10, "cut h4").step(39, "mend h4"), known),
                 row("another host is away", overlap().step(90, "cut h1"), known),
                 row("a departure afterward", overlap().step(101, "cut h4"), known),
+                row(
+                        "a pause on the other side",
+                        overlap().step(10, "partition h1").operation(80, "h1", PAUSE_H4),
+                        known),
+                row(
+                        "a pause on the same side",
+                        overlap().step(10, "partition h1").operation(80, "h2", PAUSE_H4),
+                        FAILED),
+                row(
+                        "a pause before a partition",
+                        overlap().operation(80, "h1", PAUSE_H4).step(90, "partition h1"),
+                        FAILED),
                 row("a pause just before", overlap().operation(41, "h1", PAUSE_H4), FAILED),
                 row("an activation", overlap().operation(99, "h2", activation), FAILED),
                 row("a requeue", overlap().operation(99, "h2", requeue), FAILED),
