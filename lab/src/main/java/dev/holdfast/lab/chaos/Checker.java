@@ -152,6 +152,10 @@ final class Checker {
             Set<String> allowed = new HashSet<>(cluster.leftovers.permanentAlerts());
             // Holdfast reports an overlap for an hour. The overlap itself is already a violation.
             findUnlockedOverlaps().forEach(overlap -> allowed.addAll(overlap.alertKeys()));
+            // After a start without the data, which is a violation too, the alert waits for an operator.
+            Stream.of(Store.values())
+                    .filter(store -> !findStartsWithoutData(store).isEmpty())
+                    .forEach(store -> allowed.add("data-left-behind/" + ChaosCluster.nameOf(store)));
             List<Violation> unexpected = notifications.findUnexpectedState(allowed, due);
             boolean allResolved =
                     notifications.findUnexpectedState(allowed, Set.of()).isEmpty();
@@ -221,12 +225,7 @@ final class Checker {
                     .filter(engine -> Shop.hadTwoWriters(store, engine))
                     .forEach(engine -> harm.add(
                             new Violation.SecondServer(store, engine.host().name())));
-            for (String host : ChaosCluster.HOSTS) {
-                if (!host.equals(ChaosCluster.homeOf(store))) {
-                    Shop.starts(store, cluster.engine(host))
-                            .forEach(start -> harm.add(new Violation.StartWithoutData(store, host, start)));
-                }
-            }
+            harm.addAll(findStartsWithoutData(store));
             try {
                 int lost = written.countOnHosts(/* limit= */ STABLE, engines, ChaosCluster.nameOf(store))
                         .lost();
@@ -241,15 +240,25 @@ final class Checker {
         return harm;
     }
 
-    /** Checks every leader. A Swarm without one has nothing to read, and is reported as a fault. */
+    private List<Violation> findStartsWithoutData(Store store) {
+        return ChaosCluster.HOSTS.stream()
+                .filter(host -> !host.equals(ChaosCluster.homeOf(store)))
+                .<Violation>flatMap(host -> Shop.starts(store, cluster.engine(host)).stream()
+                        .map(start -> new Violation.StartWithoutData(store, host, start)))
+                .toList();
+    }
+
+    /** Returns the changes that no leader has. A Swarm without a leader has nothing to read, and is a fault already. */
     private List<Violation> findDiscardedChanges() {
-        return cluster.managers().stream()
+        List<List<String>> configsByLeader = cluster.managers().stream()
                 .filter(Swarm::leads)
                 .map(leader -> leader.get("/configs"))
                 .filter(JsonNode::isArray)
                 .map(configs -> configs.findValuesAsText("Name"))
-                .flatMap(names -> cluster.changes.stream().filter(change -> !names.contains(change.name())))
-                .distinct()
+                .toList();
+        return cluster.changes.stream()
+                .filter(change -> !configsByLeader.isEmpty()
+                        && configsByLeader.stream().noneMatch(names -> names.contains(change.name())))
                 .<Violation>map(Violation.DiscardedChange::new)
                 .toList();
     }

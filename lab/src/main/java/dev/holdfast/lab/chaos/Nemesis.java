@@ -138,10 +138,7 @@ final class Nemesis {
     /** Resolves a conflict in favor of this host, which gives up what the other side changed during the partition. */
     private void keep(String kept) {
         ChaosHost host = cluster.host(kept);
-        if (!await(
-                "the conflict",
-                UNTIL_LIMIT,
-                () -> host.holdfast("status --json").contains("\"swarm-diverged\""))) {
+        if (!await("the conflict", UNTIL_LIMIT, () -> host.holdfast("status").contains("[swarm-diverged"))) {
             return;
         }
         cluster.note(host.holdfast("heal keep " + kept + " --yes"));
