@@ -204,7 +204,7 @@ class ReleaseTest {
         Debian host = Debian.boot(lab.host("a"), lab, DebianRoot.of("bookworm", "dnf", "rpm"));
         shell("""
                 printf '%s\\n' 'Name: base' 'Version: 1' 'Release: 1' 'Summary: base' 'License: none' 'BuildArch: noarch' \\
-                  'Provides: system-release, glibc = 2.36, coreutils, grep, sed, /bin/sh' \\
+                  'Provides: system-release, glibc = 2.36, coreutils, grep, sed, iproute, /bin/sh' \\
                   'Provides: libz.so.1()(64bit), libstdc++.so.6()(64bit), libgcc_s.so.1()(64bit)' %description base %files >base.spec
                 rpmbuild -bb --quiet --define "_topdir $PWD/base" base.spec
                 cp base/RPMS/noarch/*.rpm site/base.rpm
