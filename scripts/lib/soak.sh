@@ -3,8 +3,8 @@
 # reproduces it.
 
 soak_logs=$root/target/soak
-# Two cores are enough for four Swarms at a time.
-soak_parallelism=-Djunit.jupiter.execution.parallel.config.fixed.parallelism=4
+# Each Swarm needs a core of its own. With less, Docker misses its own heartbeats, and the tests measure the machine.
+soak_parallelism=-Djunit.jupiter.execution.parallel.config.fixed.parallelism=$(nproc)
 soak_summary=()
 soak_failures=()
 

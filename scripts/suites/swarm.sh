@@ -23,7 +23,7 @@ soak_swarm() {
   soak_maven test -pl lab -am -Dgroups=swarm-matrix "$soak_parallelism" -Dholdfast.tests.left-out=fuzz \
     -Dholdfast.swarm.matrix="$table" -Dholdfast.engine.root="$engine_root" \
     ${minutes:+"-Dholdfast.swarm.deadline=$(($(date +%s) + minutes * 60))"} >"$log" 2>&1 || status=$?
-  for result in passed failed postponed; do counts+=", $(grep -c "^$result " "$progress" || true) $result"; done
+  for result in passed failed skipped postponed; do counts+=", $(grep -c "^$result " "$progress" || true) $result"; done
   if [ ! -s "$progress" ] || grep -q '^failed ' "$progress"; then status=1; fi
   soak_note $status "swarm:${counts#,}, on Docker $(engine_version "$engine_root")" "$log" "./dev soak swarm${engine:+ --engine $engine}"
 }

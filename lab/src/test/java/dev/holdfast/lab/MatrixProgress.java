@@ -14,7 +14,7 @@ import org.junit.jupiter.api.extension.TestWatcher;
 
 /**
  * Lets the Swarm matrix run in parts. A file next to the {@link MatrixReport} has one line per test: {@code passed},
- * {@code failed} or {@code postponed}. A test that has a line is skipped; {@code ./dev soak swarm} removes the lines of
+ * {@code failed}, {@code skipped} or {@code postponed}. A test that has a line does not run; {@code ./dev soak swarm} removes the lines of
  * those that are to run again.
  */
 final class MatrixProgress implements ExecutionCondition, TestWatcher {
@@ -46,6 +46,11 @@ final class MatrixProgress implements ExecutionCondition, TestWatcher {
     @Override
     public void testFailed(ExtensionContext context, Throwable cause) {
         append("failed", context);
+    }
+
+    @Override
+    public void testAborted(ExtensionContext context, Throwable cause) {
+        append("skipped", context);
     }
 
     private static Optional<Path> file() {
