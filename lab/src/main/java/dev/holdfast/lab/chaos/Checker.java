@@ -248,19 +248,28 @@ final class Checker {
                 .toList();
     }
 
-    /** Returns the changes that no leader has. A Swarm without a leader has nothing to read, and is a fault already. */
+    /** Returns the changes that no leader has. If no leader lists its configs, that is a violation of its own. */
     private List<Violation> findDiscardedChanges() {
-        List<List<String>> configsByLeader = cluster.managers().stream()
-                .filter(Swarm::leads)
-                .map(leader -> leader.get("/configs"))
-                .filter(JsonNode::isArray)
-                .map(configs -> configs.findValuesAsText("Name"))
-                .toList();
-        return cluster.changes.stream()
-                .filter(change -> !configsByLeader.isEmpty()
-                        && configsByLeader.stream().noneMatch(names -> names.contains(change.name())))
-                .<Violation>map(Violation.DiscardedChange::new)
-                .toList();
+        if (cluster.changes.isEmpty()) {
+            return List.of();
+        }
+        try {
+            List<JsonNode> listings = waitFor("the configs of every leader")
+                    .until(
+                            () -> cluster.managers().stream()
+                                    .filter(Swarm::leads)
+                                    .map(leader -> leader.get("/configs"))
+                                    .toList(),
+                            all -> !all.isEmpty() && all.stream().allMatch(JsonNode::isArray));
+            return cluster.changes.stream()
+                    .filter(change -> listings.stream()
+                            .noneMatch(
+                                    configs -> configs.findValuesAsText("Name").contains(change.name())))
+                    .<Violation>map(Violation.DiscardedChange::new)
+                    .toList();
+        } catch (ConditionTimeoutException e) {
+            return List.of(new Other("the Swarm's changes cannot be read back"));
+        }
     }
 
     /** Returns everything that is currently wrong with the Swarm, the VIP or the services that clients use. */

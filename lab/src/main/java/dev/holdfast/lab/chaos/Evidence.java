@@ -3,8 +3,10 @@ package dev.holdfast.lab.chaos;
 import dev.holdfast.lab.chaos.ChaosCluster.Disturbance;
 import dev.holdfast.lab.chaos.Step.Verb;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 
@@ -17,12 +19,16 @@ import java.util.function.Predicate;
 record Evidence(
         List<Disturbance> disturbances,
         Map<String, List<JournalEntry>> operations,
+        List<QuarantineEnd> quarantineEnds,
         Predicate<String> alerted,
         Set<Symptom> symptoms) {
 
     private static final Set<Verb> DEPARTURES =
             Set.of(Verb.OFF, Verb.SHUTDOWN, Verb.CUT, Verb.UNPLUG, Verb.PAUSE, Verb.PARTITION);
     private static final Set<Verb> RETURNS = Set.of(Verb.ON, Verb.MEND, Verb.PLUG, Verb.RESUME, Verb.REUNITE);
+
+    /** The agent on this host has stopped blocking the managers that a forced recovery left behind. */
+    record QuarantineEnd(String host, Instant at) {}
 
     /** A defect in Docker's state at the end of an episode. Services are named as in the stack file. */
     sealed interface Symptom {}
@@ -68,14 +74,48 @@ record Evidence(
 
     /** Returns whether a partition separated the two hosts throughout this interval. */
     boolean wereSeparated(String first, String second, Instant from, Instant to) {
+        return findLatest(Set.of(Verb.PARTITION, Verb.REUNITE), to)
+                .filter(latest -> latest.at().isBefore(from) && separates(latest, first, second))
+                .isPresent();
+    }
+
+    /** Returns whether the latest partition before this time had separated the two hosts, and had ended. */
+    boolean wereReunited(String first, String second, Instant at) {
+        return !wereSeparated(first, second, at, at)
+                && findLatest(Set.of(Verb.PARTITION), at)
+                        .filter(partition -> separates(partition, first, second))
+                        .isPresent();
+    }
+
+    private Optional<Disturbance> findLatest(Set<Verb> verbs, Instant before) {
         return disturbances.reversed().stream()
-                .filter(disturbance -> disturbance.at().isBefore(to))
-                .filter(disturbance -> Set.of(Verb.PARTITION, Verb.REUNITE)
-                        .contains(disturbance.step().verb()))
-                .limit(1)
-                .filter(latest -> latest.at().isBefore(from))
-                .map(latest -> latest.step().arguments())
-                .anyMatch(side -> side.contains(first) != side.contains(second));
+                .filter(disturbance -> disturbance.at().isBefore(before)
+                        && verbs.contains(disturbance.step().verb()))
+                .findFirst();
+    }
+
+    private static boolean separates(Disturbance partition, String first, String second) {
+        List<String> side = partition.step().arguments();
+        return side.contains(first) != side.contains(second);
+    }
+
+    /** Returns whether an agent on the host's side of any partition had pinned the service, and not unpinned it. */
+    boolean wasPinned(String service, String host, Instant at) {
+        return operations.entrySet().stream()
+                .flatMap(journal -> journal.getValue().stream()
+                        .filter(operation -> !wereSeparated(journal.getKey(), host, operation.begun(), at)))
+                .filter(operation -> operation.begun().isBefore(at)
+                        && (operation.did("pin", service) || operation.did("unpin", service)))
+                .max(Comparator.comparing(JournalEntry::begun))
+                .filter(latest -> latest.action().equals("pin"))
+                .isPresent();
+    }
+
+    /** Returns whether an agent pinned the service in this interval. */
+    boolean addedPin(String service, Instant from, Instant to) {
+        return operations.values().stream()
+                .flatMap(List::stream)
+                .anyMatch(operation -> operation.did("pin", service) && operation.ranBetween(from, to));
     }
 
     /** Returns whether one of these verbs was performed on the host in this interval. */

@@ -49,6 +49,10 @@ final class Inspector {
     Evidence collectEvidence() {
         Map<String, List<JournalEntry>> operations = ChaosCluster.HOSTS.stream()
                 .collect(Collectors.toMap(host -> host, host -> JournalEntry.parse(cluster.readJournal(host))));
+        List<Evidence.QuarantineEnd> quarantineEnds = ChaosCluster.MANAGERS.stream()
+                .flatMap(host -> JournalEntry.findQuarantineEnds(cluster.readJournal(host)).stream()
+                        .map(at -> new Evidence.QuarantineEnd(host, at)))
+                .toList();
         Set<Symptom> symptoms = new HashSet<>();
         cluster.managers().stream().filter(Swarm::leads).limit(1).forEach(leader -> addSymptoms(leader, symptoms));
         cluster.note("symptoms of Docker faults: " + symptoms);
@@ -56,6 +60,7 @@ final class Inspector {
         return new Evidence(
                 List.copyOf(cluster.disturbances),
                 operations,
+                quarantineEnds,
                 key -> cluster.testbed.tool() != FailoverTool.HOLDFAST || notifications.hasCriticalAlert(key),
                 symptoms);
     }

@@ -4,6 +4,8 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.MissingNode;
+import dev.holdfast.swarm.core.plan.Result;
+import dev.holdfast.swarm.core.quarantine.Situation;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -42,6 +44,20 @@ record JournalEntry(Instant begun, Instant ended, String action, String reason, 
     /** Returns whether the operation was under way at some point in this interval, and was not canceled. */
     boolean ranBetween(Instant from, Instant to) {
         return !result.equals("canceled") && !ended.isBefore(from) && !begun.isAfter(to);
+    }
+
+    /** Returns whether this is the named action, and has succeeded on the service. */
+    boolean did(String named, String service) {
+        return action.equals(named) && result.equals(Result.SUCCESS.label()) && arguments.contains('"' + service + '"');
+    }
+
+    /** Returns the times at which the journal notes the end of a quarantine. */
+    static List<Instant> findQuarantineEnds(String journal) {
+        return journal.lines()
+                .map(JournalEntry::parseLine)
+                .filter(line -> line.path("detail").asText().equals(Situation.NONE.describe()))
+                .map(line -> Instant.parse(line.path("at").asText()))
+                .toList();
     }
 
     /** Returns whether the journal has a decision with this reason that was made after the given time. */

@@ -1,9 +1,11 @@
 package dev.holdfast.lab.chaos;
 
+import dev.holdfast.lab.chaos.ChaosCluster.Change;
 import dev.holdfast.lab.chaos.Evidence.DuplicateAddress;
 import dev.holdfast.lab.chaos.Evidence.LeakedPort;
 import dev.holdfast.lab.chaos.Evidence.LostForwardingEntry;
 import dev.holdfast.lab.chaos.Step.Verb;
+import dev.holdfast.lab.chaos.Violation.DiscardedChange;
 import dev.holdfast.lab.chaos.Violation.OpenAlert;
 import dev.holdfast.lab.chaos.Violation.Overlap;
 import dev.holdfast.lab.chaos.Violation.Route;
@@ -22,8 +24,8 @@ import java.util.stream.Stream;
 
 /**
  * The violations that the chaos test counts separately instead of failing the episode: faults that plain Docker has
- * too, and a race that the documentation admits. docs/contributing/testing.md lists the evidence for each. None of
- * them excuses a lost write, a discarded change or a second PostgreSQL server.
+ * too, and the races that the documentation admits. docs/contributing/testing.md lists the evidence for each. None of
+ * them excuses a lost write or a second PostgreSQL server.
  */
 enum KnownFault {
     /** Swarm starts a task beside its predecessor, on a host that was not away and without Holdfast's involvement. */
@@ -35,10 +37,15 @@ enum KnownFault {
     /** A host port stays allocated if Docker dies while it is starting a container (moby/libnetwork#1790). */
     LEAKED_PORT,
     /** A deploy removes a temporary pin, and Swarm starts the task before Holdfast has restored the pin. */
-    DEPLOY_BEFORE_PIN;
+    DEPLOY_BEFORE_PIN,
+    /** The majority accepts a change just after Holdfast has found it unchanged and ended the quarantine. */
+    CHANGE_AFTER_COMPARISON;
 
     /** An absence, a deploy or an action of Holdfast counts as a possible cause for this long. */
     private static final Duration JUST_BEFORE = Duration.ofMinutes(1);
+
+    /** The majority's last report is this old at most, and it keeps its leader for no longer after a quarantine. */
+    private static final Duration MERGE_WINDOW = Duration.ofSeconds(10);
 
     private static final Set<Verb> CRASHES = Set.of(Verb.OFF, Verb.KILL_DOCKER);
 
@@ -48,11 +55,10 @@ enum KnownFault {
 
     private static final String DUPLICATE_ALERT = "duplicate-overlay-address/" + ChaosCluster.STANDALONE;
 
-    /** Returns the fault that explains every one of the violations by itself, if there is one. */
-    static Optional<KnownFault> explaining(List<Violation> violations, Evidence evidence) {
+    /** Returns the fault that explains one of an episode's violations, if there is one. */
+    static Optional<KnownFault> explaining(Violation violation, List<Violation> all, Evidence evidence) {
         return Stream.of(values())
-                .filter(fault -> !violations.isEmpty()
-                        && violations.stream().allMatch(violation -> fault.explains(violation, violations, evidence)))
+                .filter(fault -> fault.explains(violation, all, evidence))
                 .findFirst();
     }
 
@@ -63,6 +69,8 @@ enum KnownFault {
                         ? isDockersOwn(overlap, evidence)
                         : resultsFromOverlap(violation, all);
             case DEPLOY_BEFORE_PIN -> violation instanceof StartWithoutData start && followsDeploy(start, evidence);
+            case CHANGE_AFTER_COMPARISON ->
+                violation instanceof DiscardedChange discarded && followsComparison(discarded.change(), evidence);
             case LOST_FORWARDING_ENTRY ->
                 violation instanceof Unreachable unreachable
                         && unreachable.hosts().stream()
@@ -78,15 +86,25 @@ enum KnownFault {
         };
     }
 
-    /** Returns the verdict for an episode whose violations this fault explains. */
-    Verdict.Kind verdict() {
-        return this == DEPLOY_BEFORE_PIN ? Verdict.Kind.DOCUMENTED_RACE : Verdict.Kind.KNOWN_DOCKER_FAULT;
+    /** Returns whether this is a race that Holdfast has lost, rather than a fault of Docker's. */
+    boolean isRace() {
+        return this == DEPLOY_BEFORE_PIN || this == CHANGE_AFTER_COMPARISON;
     }
 
+    /** The race is between the deploy and the pin's restoration, so it does not explain a pin that was never there. */
     private static boolean followsDeploy(StartWithoutData start, Evidence evidence) {
+        String service = ChaosCluster.nameOf(start.store());
         return evidence.deploysBetween(start.at().minus(JUST_BEFORE), start.at()).stream()
-                .anyMatch(deploy -> evidence.wasAway(ChaosCluster.homeOf(start.store()), deploy, deploy)
-                        || evidence.wasAway(start.host(), deploy, deploy));
+                .filter(deploy -> evidence.wasAway(ChaosCluster.homeOf(start.store()), deploy, deploy)
+                        || evidence.wasAway(start.host(), deploy, deploy))
+                .anyMatch(deploy -> evidence.wasPinned(service, start.host(), deploy)
+                        && evidence.addedPin(service, deploy, deploy.plus(JUST_BEFORE)));
+    }
+
+    private static boolean followsComparison(Change change, Evidence evidence) {
+        return evidence.quarantineEnds().stream()
+                .filter(end -> end.at().until(change.at()).abs().compareTo(MERGE_WINDOW) <= 0)
+                .anyMatch(end -> evidence.wereReunited(end.host(), change.host(), end.at()));
     }
 
     private static boolean isDockersOwn(Overlap overlap, Evidence evidence) {

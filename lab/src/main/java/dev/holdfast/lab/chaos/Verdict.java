@@ -1,14 +1,17 @@
 package dev.holdfast.lab.chaos;
 
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
+import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
  * How an episode ended.
  *
- * @param detail one line with the name of the known fault, or the violations of a failed episode
+ * @param detail one line with the names of the known faults, or the violations of a failed episode
  */
 record Verdict(Kind kind, String detail) {
 
@@ -33,9 +36,18 @@ record Verdict(Kind kind, String detail) {
         if (violations.isEmpty()) {
             return new Verdict(Kind.PASSED, "");
         }
-        return KnownFault.explaining(violations, evidence.get())
-                .map(fault -> new Verdict(fault.verdict(), fault.toString()))
-                .orElseGet(() -> failed(violations));
+        Evidence facts = evidence.get();
+        Set<KnownFault> faults = EnumSet.noneOf(KnownFault.class);
+        for (Violation violation : violations) {
+            Optional<KnownFault> fault = KnownFault.explaining(violation, violations, facts);
+            if (fault.isEmpty()) {
+                return failed(violations);
+            }
+            faults.add(fault.get());
+        }
+        return new Verdict(
+                faults.stream().anyMatch(KnownFault::isRace) ? Kind.DOCUMENTED_RACE : Kind.KNOWN_DOCKER_FAULT,
+                faults.stream().map(KnownFault::toString).collect(Collectors.joining(", ")));
     }
 
     static Verdict failed(List<Violation> violations) {

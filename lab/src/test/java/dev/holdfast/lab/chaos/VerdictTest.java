@@ -10,6 +10,7 @@ import dev.holdfast.lab.chaos.ContainerEvents.Container;
 import dev.holdfast.lab.chaos.Evidence.DuplicateAddress;
 import dev.holdfast.lab.chaos.Evidence.LeakedPort;
 import dev.holdfast.lab.chaos.Evidence.LostForwardingEntry;
+import dev.holdfast.lab.chaos.Evidence.QuarantineEnd;
 import dev.holdfast.lab.chaos.Evidence.Symptom;
 import dev.holdfast.lab.chaos.Violation.DiscardedChange;
 import dev.holdfast.lab.chaos.Violation.LostWrites;
@@ -40,6 +41,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 class VerdictTest {
     private static final String FAILED = "failed";
     private static final String PAUSE_H4 = "\"action\":\"pause\",\"call\":{\"nodeIds\":[\"node4\"]}";
+    private static final String PIN = "\"action\":\"pin\",\"result\":\"success\",\"call\":{\"service\":\"shop_redis\"}";
+    private static final String UNPIN = PIN.replace("pin", "unpin");
     private static final String RESTART = "\"action\":\"restart-docker\"";
 
     static Stream<Arguments> overlaps() {
@@ -84,28 +87,42 @@ class VerdictTest {
                 row("an unrelated violation", overlap().with(new Other("h2 is ready, pause")), FAILED));
     }
 
-    static Stream<Arguments> races() {
+    static Stream<Arguments> deploysAgainstPins() {
         String known = "deploy-before-pin";
         return Stream.of(
-                row("a deploy in an outage", emptyRedis().step(10, "off h4").step(95, "deploy"), known),
+                row("a deploy in an outage", lostPin().step(10, "off h4"), known),
+                row("a deploy on the minority", lostPin().step(10, "partition h2"), known),
+                row("an overlap besides", lostPin().step(10, "partition h2").overlap("x"), "overlap, " + known),
                 row(
-                        "a deploy on the minority",
-                        emptyRedis().step(10, "partition h2").step(95, "deploy"),
+                        "an unpin on the other side",
+                        lostPin().step(10, "partition h2").operation(50, "h1", UNPIN),
                         known),
-                row("no deploy", emptyRedis().step(10, "off h4"), FAILED),
-                row("a deploy long before", emptyRedis().step(10, "off h4").step(30, "deploy"), FAILED),
+                row("a pin that was removed", lostPin().step(10, "off h4").operation(50, "h1", UNPIN), FAILED),
+                row("no outage", lostPin(), FAILED),
+                row("a deploy before the outage", lostPin().step(97, "off h4"), FAILED),
+                row("a lost write", lostPin().step(10, "off h4").with(new LostWrites(REDIS, 1)), FAILED),
+                row("no deploy", emptyRedis().operation(15, "h2", PIN).operation(101, "h2", PIN), FAILED),
+                row("no pin before", emptyRedis().step(95, "deploy").operation(101, "h2", PIN), FAILED),
+                row("no pin afterward", emptyRedis().operation(15, "h2", PIN).step(95, "deploy"), FAILED),
                 row(
-                        "a deploy before the outage",
-                        emptyRedis().step(70, "deploy").step(80, "off h4"),
-                        FAILED),
-                row(
-                        "a lost write",
-                        emptyRedis().step(10, "off h4").step(95, "deploy").with(new LostWrites(REDIS, 1)),
-                        FAILED),
-                row(
-                        "a discarded change",
-                        new Case().step(95, "deploy").with(new DiscardedChange(new Change("r1", "h1", at(95)))),
+                        "a deploy long before",
+                        emptyRedis().operation(15, "h2", PIN).step(30, "deploy").operation(31, "h2", PIN),
                         FAILED));
+    }
+
+    static Stream<Arguments> discardedChanges() {
+        String known = "change-after-comparison";
+        return Stream.of(
+                row("just after the quarantine", discarded(104, "h2").quarantineEnd(100, "h1"), known),
+                row("after the last report", discarded(98, "h2").quarantineEnd(100, "h1"), known),
+                row("during the partition", discarded(60, "h2").quarantineEnd(100, "h1"), FAILED),
+                row("long after the quarantine", discarded(115, "h2").quarantineEnd(100, "h1"), FAILED),
+                row("on the forced side", discarded(104, "h1").quarantineEnd(100, "h1"), FAILED),
+                row(
+                        "a quarantine that ends in the partition",
+                        discarded(84, "h2").quarantineEnd(80, "h1"),
+                        FAILED),
+                row("no quarantine", discarded(104, "h2"), FAILED));
     }
 
     static Stream<Arguments> networkFaults() {
@@ -120,7 +137,7 @@ class VerdictTest {
                 row(
                         "two different faults",
                         overlap().with(catalogAt("h2")).symptom(new LostForwardingEntry("h2", "catalog")),
-                        FAILED),
+                        "overlap, lost-forwarding-entry"),
                 row("a duplicate address", duplicate("catalog"), "duplicate-overlay-address"),
                 row(
                         "its open alert",
@@ -146,14 +163,14 @@ class VerdictTest {
     }
 
     @ParameterizedTest
-    @MethodSource({"overlaps", "races", "networkFaults"})
-    void excusesOnlyWhatOneKnownFaultExplains(Case episode, String expected) {
+    @MethodSource({"overlaps", "deploysAgainstPins", "discardedChanges", "networkFaults"})
+    void excusesOnlyWhatKnownFaultsExplain(Case episode, String expected) {
         Verdict verdict = episode.judge();
 
         if (expected.equals(FAILED)) {
             assertThat(verdict.kind()).isEqualTo(Verdict.Kind.FAILED);
         } else {
-            Verdict.Kind kind = expected.equals("deploy-before-pin")
+            Verdict.Kind kind = expected.matches(".*(deploy-before-pin|change-after-comparison)")
                     ? Verdict.Kind.DOCUMENTED_RACE
                     : Verdict.Kind.KNOWN_DOCKER_FAULT;
             assertThat(verdict).isEqualTo(new Verdict(kind, expected));
@@ -175,7 +192,23 @@ class VerdictTest {
     }
 
     private static Case emptyRedis() {
-        return new Case().with(new StartWithoutData(REDIS, "h2", at(100)));
+        return new Case().step(10, "off h4").with(new StartWithoutData(REDIS, "h2", at(100)));
+    }
+
+    /** A deploy removes the pin of Redis, which starts on h2 before the pin is back. */
+    private static Case lostPin() {
+        return new Case()
+                .operation(15, "h2", PIN)
+                .step(95, "deploy")
+                .with(new StartWithoutData(REDIS, "h2", at(100)))
+                .operation(101, "h2", PIN);
+    }
+
+    private static Case discarded(int second, String host) {
+        return new Case()
+                .step(10, "partition h1")
+                .step(95, "reunite")
+                .with(new DiscardedChange(new Change("r1", host, at(second))));
     }
 
     private static Case lostEntry(String host, String service) {
@@ -210,6 +243,7 @@ class VerdictTest {
         private final List<Violation> violations = new ArrayList<>();
         private final List<Disturbance> disturbances = new ArrayList<>();
         private final Map<String, List<JournalEntry>> operations = new HashMap<>();
+        private final List<QuarantineEnd> quarantineEnds = new ArrayList<>();
         private final Set<String> alerts = new HashSet<>();
         private final Set<Symptom> symptoms = new HashSet<>();
 
@@ -231,7 +265,14 @@ class VerdictTest {
         }
 
         Case operation(int second, String host, String fields) {
-            operations.put(host, JournalEntry.parse("{\"at\":\"" + at(second) + "\"," + fields + "}"));
+            operations
+                    .computeIfAbsent(host, _ -> new ArrayList<>())
+                    .addAll(JournalEntry.parse("{\"at\":\"" + at(second) + "\"," + fields + "}"));
+            return this;
+        }
+
+        Case quarantineEnd(int second, String host) {
+            quarantineEnds.add(new QuarantineEnd(host, at(second)));
             return this;
         }
 
@@ -251,7 +292,9 @@ class VerdictTest {
         }
 
         Verdict judge() {
-            return Verdict.of(violations, () -> new Evidence(disturbances, operations, alerts::contains, symptoms));
+            return Verdict.of(
+                    violations,
+                    () -> new Evidence(disturbances, operations, quarantineEnds, alerts::contains, symptoms));
         }
     }
 }
