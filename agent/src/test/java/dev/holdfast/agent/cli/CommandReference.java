@@ -28,6 +28,10 @@ public final class CommandReference {
     private static final Pattern LITERAL =
             Pattern.compile("(?<!\\w)'([^']+)'(?!\\w)|(?<= )(--?[a-z][a-z-]*|/[\\w./]*\\w)");
 
+    /** Replaces the help's summary of the policies, which the manual describes in one place. */
+    private static final String POLICY_LINK =
+            "`policy` is the [recovery policy](../explanation/recovery.md#policies): `guarded`, `manual` or `observe`.";
+
     private CommandReference() {}
 
     /** Describes an option that several commands share only once, and leaves the examples to the help and man page. */
@@ -59,7 +63,9 @@ public final class CommandReference {
         List<String> blocks = new ArrayList<>();
         blocks.add("## " + name(command) + "\n");
         blocks.add(Markdown.code(synopsis(command)) + "\n");
-        paragraphs(command).forEach(paragraph -> blocks.add(markdownText(paragraph) + "\n"));
+        paragraphs(command)
+                .map(paragraph -> paragraph.startsWith("'policy' ") ? POLICY_LINK : markdownText(paragraph))
+                .forEach(paragraph -> blocks.add(paragraph + "\n"));
         Map<Boolean, List<List<String>>> rows = arguments(command).stream()
                 .map(CommandReference::markdownRow)
                 .collect(Collectors.partitioningBy(sharedRows::contains));
