@@ -137,8 +137,9 @@ class ReferenceTest {
                 .sorted(Comparator.comparing(FindingCode::label));
     }
 
+    /** A stopped agent cannot report itself, so only the doctor does that, whatever the scope of the code. */
     private static boolean isDoctorOnly(FindingCode finding) {
-        return finding.scope() == FindingCode.Scope.DOCTOR;
+        return finding.scope() == FindingCode.Scope.DOCTOR || finding == FindingCode.AGENT_NOT_RUNNING;
     }
 
     private static String linkToRunbook(FindingCode finding) {
