@@ -6,7 +6,6 @@ import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -16,9 +15,6 @@ import java.util.Map;
  * overlay on a shared {@link DebianRoot}, so all changes are discarded when the lab is closed.
  */
 final class Debian implements AutoCloseable {
-    private static final Duration BOOT_LIMIT = Duration.ofSeconds(60);
-    private static final Duration COMMAND_LIMIT = Duration.ofMinutes(2);
-
     private final Host host;
     private final LabProcess process;
 
@@ -101,7 +97,7 @@ final class Debian implements AutoCloseable {
                 "sh",
                 script);
         Debian debian = new Debian(host, process);
-        waitFor("the Debian system of " + host + " to be up", BOOT_LIMIT).until(() -> {
+        waitFor("the Debian system of " + host + " to be up").until(() -> {
             if (!process.isAlive()) {
                 throw new LabException("the Debian system of " + host + " exited: " + process.log());
             }
@@ -148,7 +144,7 @@ final class Debian implements AutoCloseable {
         List<String> full = new ArrayList<>(enter());
         environment.forEach((name, value) -> full.add(name + "=" + value));
         full.addAll(List.of(command));
-        return Command.run(COMMAND_LIMIT, full);
+        return Command.run(Polling.LIMIT, full);
     }
 
     /** Returns the command prefix that runs a command inside the system. */

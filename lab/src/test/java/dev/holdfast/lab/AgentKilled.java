@@ -127,7 +127,8 @@ enum AgentKilled implements SwarmTrial.Scenario {
         trial.proxy(survivor).intercept(Interceptor.NONE);
         Instant restarted = Instant.now();
         trial.agent(survivor).restart();
-        SwarmCluster.awaitLeader(List.of(survivor), SwarmTrial.RAFT);
+        // A longer timeout would hide an agent that mistakes its own restart for a boot.
+SwarmCluster.awaitLeader(List.of(survivor), SwarmTrial.BOOT_GRACE);
         trial.agent(survivor).awaitSwarmState("HAS_LEADER", SwarmTrial.RAFT);
         trial.took("leads again", restarted);
         trial.assertKept(survivor);

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 @Tag("soak")
 @Execution(ExecutionMode.CONCURRENT)
 class AlertsTest {
-    private static final Duration SOON = Duration.ofSeconds(150);
+    private static final Duration SOON = Polling.LIMIT;
     private static final Duration QUIET = Duration.ofSeconds(12);
     private static final String FILE = "holdfast.conf";
     private static final String SECRET = "hush";

@@ -33,7 +33,7 @@ import java.util.function.Function;
 final class Browser implements AutoCloseable {
     private static final ObjectMapper JSON = new ObjectMapper();
 
-    private static final Duration LIMIT = Duration.ofSeconds(30);
+    private static final Duration LIMIT = Polling.LIMIT;
 
     private final OutputStream commands;
     private final InputStream answers;

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.parallel.ResourceLock;
 @Timeout(value = 25, unit = TimeUnit.MINUTES)
 class ContainerTest {
 
-    private static final Duration SOON = Duration.ofSeconds(90);
+    private static final Duration SOON = Polling.LIMIT;
     private static final Duration LONG = Duration.ofMinutes(5);
     private static final String AGENT = "agent.Main run";
     private static final String START = "To start Holdfast, run: sudo docker compose up -d";

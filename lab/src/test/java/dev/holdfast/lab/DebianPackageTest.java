@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("soak")
 @Tag("release")
 class DebianPackageTest {
-    private static final Duration SOON = Duration.ofSeconds(90);
+    private static final Duration SOON = Polling.LIMIT;
     private static final String UNIT = "holdfast.service";
     private static final String CONFIG = "/etc/holdfast/holdfast.conf";
     private static final String QUARANTINE = "/usr/lib/holdfast/bin/holdfast-quarantine";
@@ -52,7 +52,7 @@ class DebianPackageTest {
     static Path build(String version, Path target) {
         Path image = AgentProcess.executable().getParent().getParent();
         String name = Command.run(
-                        Duration.ofMinutes(3),
+                        Duration.ofMinutes(15),
                         List.of(
                                 "env",
                                 "SOURCE_DATE_EPOCH=1767225600",

@@ -186,7 +186,7 @@ class DockerRestartTest {
     /** Waits until the agent has saved the end of Docker's Raft log, by which it would detect a restored backup. */
     private static void awaitRaftIndex(Dockerd engine, String stateDirectory) {
         waitFor("the VIP", LONG).until(() -> engine.host().holds(AgentCluster.VIP));
-        waitFor("the index of the Raft log", Duration.ofSeconds(90))
+        waitFor("the index of the Raft log", LONG)
                 .until(() -> !engine.host()
                         .exec("sh", "-c", "grep -rls '\"lastLogIndex\":[1-9]' " + stateDirectory + "; true")
                         .isBlank());

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 @EndToEnd
 @Tag("soak")
 class HistoryTest {
-    private static final Duration SOON = Duration.ofSeconds(90);
+    private static final Duration SOON = Polling.LIMIT;
     private static final String MOVED = "vip-moved address/" + AgentCluster.VIP;
 
     /** {@return the kind and key of each event} */

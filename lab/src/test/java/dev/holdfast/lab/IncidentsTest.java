@@ -243,7 +243,7 @@ class IncidentsTest {
 
     private void awaitHealthy() {
 
-        agents.forEach(agent -> waitFor("the problems", OUTAGE)
+        agents.forEach(agent -> waitFor("the problems", LIMIT)
                 .until(() -> agent.cluster().path("problems").toString(), equalTo("[]")));
     }
 

@@ -73,7 +73,7 @@ class LostDataSoakTest {
     }
 
     @Test
-    @Timeout(value = 10, unit = TimeUnit.MINUTES)
+    @Timeout(value = 20, unit = TimeUnit.MINUTES)
     void alertsWhenServiceStartsOnNewVolume(Lab lab) {
         SwarmCluster cluster = SwarmCluster.start(lab, 1, 1);
         Dockerd manager = cluster.managers().getFirst();

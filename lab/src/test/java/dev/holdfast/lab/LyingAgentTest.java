@@ -19,7 +19,7 @@ import org.junit.jupiter.api.parallel.ResourceLock;
 @Order(2)
 @ResourceLock("engines")
 class LyingAgentTest {
-    private static final Duration SOON = Duration.ofSeconds(90);
+    private static final Duration SOON = Polling.LIMIT;
     /** Longer than the two minutes that an agent waits before it takes its node out of the Swarm. */
     private static final Duration LONG_ENOUGH_TO_LEAVE = Duration.ofSeconds(130);
 

@@ -32,7 +32,7 @@ class ManyAgentsTest {
     private static final int AGENTS = Math.clamp(8L * Runtime.getRuntime().availableProcessors(), 16, 30);
 
     private static final int ADDRESSES = 60;
-    private static final Duration SOON = Duration.ofMinutes(2);
+    private static final Duration SOON = Polling.LIMIT;
     private static final Duration MEASURED = Duration.ofSeconds(30);
 
     @Test

@@ -6,15 +6,12 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.time.Duration;
 
 /**
  * Makes a Swarm node's certificate expire. Swarm's certificates are too long-lived for a test, and a Docker daemon's
  * clock cannot be set separately, so the test installs its own certificate authority and issues an expired certificate.
  */
 final class NodeCertificate {
-    private static final Duration ROTATED = Duration.ofSeconds(60);
-
     private final Path directory;
     private final Path file;
 
@@ -38,7 +35,7 @@ final class NodeCertificate {
                 directory.resolve("ca.crt").toString(),
                 "--ca-key",
                 directory.resolve("ca.key").toString());
-        waitFor("a certificate of the new authority", ROTATED)
+        waitFor("a certificate of the new authority")
                 .until(() -> Command.run(
                                 "openssl",
                                 "verify",
@@ -51,7 +48,7 @@ final class NodeCertificate {
 
     /** Waits until a file in an agent's state directory contains the new CA certificate. */
     void awaitKnown(Path stateFile) {
-        waitFor("the new authority in " + stateFile, ROTATED).until(() -> {
+        waitFor("the new authority in " + stateFile).until(() -> {
             try {
                 // Look for the first line after the PEM header.
                 String text = Files.readAllLines(directory.resolve("ca.crt")).get(1);

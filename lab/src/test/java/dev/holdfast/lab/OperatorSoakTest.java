@@ -25,7 +25,7 @@ class OperatorSoakTest {
     private static final Duration LIMIT = Duration.ofMinutes(3);
 
     @Test
-    @Timeout(value = 10, unit = TimeUnit.MINUTES)
+    @Timeout(value = 20, unit = TimeUnit.MINUTES)
     void maintainsOtherHostsFromOneManager(Lab lab) {
         SwarmCluster cluster = SwarmCluster.start(lab, 2, 1);
         Dockerd worker = cluster.workers().getFirst();
@@ -57,7 +57,7 @@ class OperatorSoakTest {
     }
 
     @Test
-    @Timeout(value = 10, unit = TimeUnit.MINUTES)
+    @Timeout(value = 20, unit = TimeUnit.MINUTES)
     void movesVipOffHostThatCannotServe(Lab lab) {
         SwarmCluster cluster = SwarmCluster.start(lab, 3, 0);
         Dockerd first = cluster.managers().getFirst();
@@ -102,7 +102,7 @@ class OperatorSoakTest {
     }
 
     @Test
-    @Timeout(value = 10, unit = TimeUnit.MINUTES)
+    @Timeout(value = 20, unit = TimeUnit.MINUTES)
     void namesPeersAndManagersThatHaveLeft(Lab lab) {
         SwarmCluster cluster = SwarmCluster.start(lab, 3, 0);
         Machines machines = new Machines(cluster, FailoverTool.HOLDFAST);

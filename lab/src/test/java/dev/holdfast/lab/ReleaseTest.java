@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("soak")
 @Tag("release")
 class ReleaseTest {
-    private static final Duration SOON = Duration.ofSeconds(60);
+    private static final Duration SOON = Polling.LIMIT;
     private static final String URL = "http://10.77.0.99:8000";
     private static final String INSTALL = "curl -fsSL " + URL + "/install.sh | sh";
     private static final String CONFIG = "/etc/holdfast/holdfast.conf";

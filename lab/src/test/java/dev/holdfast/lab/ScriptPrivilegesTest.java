@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 @EndToEnd
 @Tag("soak")
 class ScriptPrivilegesTest {
-    private static final Duration SOON = Duration.ofSeconds(90);
+    private static final Duration SOON = Polling.LIMIT;
 
     /**
      * Commands that show what a script inherits. Each of these tables has one shell command per line, all of which

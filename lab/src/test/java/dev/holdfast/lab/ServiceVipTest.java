@@ -101,14 +101,14 @@ class ServiceVipTest {
                 () -> lab.ownersOf(address).equals(List.of(a.host())));
 
         a.docker("pause", "app");
-        lab.awaitSoleOwner(b.host(), address, WATCH);
+        lab.awaitSoleOwner(b.host(), address, LIMIT);
         a.docker("unpause", "app");
         b.docker("exec", "app", "busybox", "touch", "/sick");
-        lab.awaitSoleOwner(a.host(), address, WATCH);
+        lab.awaitSoleOwner(a.host(), address, LIMIT);
         b.docker("exec", "app", "busybox", "rm", "/sick");
         // The container ignores the signal, like a program that takes a long time to stop.
         a.docker("kill", "-s", "USR1", "app");
-        lab.awaitSoleOwner(b.host(), address, WATCH);
+        lab.awaitSoleOwner(b.host(), address, LIMIT);
     }
 
     private static void awaitNameServer(Dockerd engine, Host client, Lab lab) {

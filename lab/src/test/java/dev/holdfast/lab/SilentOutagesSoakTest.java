@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 @EndToEnd
 @Tag("soak")
 class SilentOutagesSoakTest {
-    private static final Duration LIMIT = Duration.ofMinutes(2);
+    private static final Duration LIMIT = Polling.LIMIT;
 
     private final SoftAssertions softly = new SoftAssertions();
     private final List<AlertReceiver.Message> notifications = new CopyOnWriteArrayList<>();

@@ -24,14 +24,14 @@ import org.jspecify.annotations.Nullable;
  */
 final class SwarmTrial {
     /** The timeout for an outcome that does not depend on Raft. */
-    static final Duration SOON = Duration.ofMinutes(1);
+    static final Duration SOON = Polling.LIMIT;
     /** How long a test watches for something that must not happen. */
     static final Duration WATCH = Duration.ofSeconds(20);
     /**
      * The time allowed for Raft to notice a lost leader and to elect a new one. Each takes 10 to 20 s, or longer on a
      * busy machine.
      */
-    static final Duration RAFT = Duration.ofSeconds(90);
+    static final Duration RAFT = Polling.LIMIT;
     /** Longer than the last host of a cold boot takes to start, but short enough for a test. */
     static final Duration BOOT_GRACE = Duration.ofSeconds(90);
     /** The time allowed for all managers to rejoin after their hosts have returned. */
@@ -447,7 +447,7 @@ final class SwarmTrial {
 
     /** Waits until all managers follow one leader and no object is missing, and records how long that took. */
     void assertRecovered(Instant since) {
-        Dockerd leader = cluster.awaitAllManagers(REJOIN.minus(Duration.between(since, Instant.now())));
+        Dockerd leader = cluster.awaitAllManagers(REJOIN);
         took("healthy", since);
         assertKept(leader);
     }

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("release")
 @Timeout(1200)
 class SwitchFromKeepalivedTest {
-    private static final Duration SOON = Duration.ofSeconds(90);
+    private static final Duration SOON = Polling.LIMIT;
     private static final Duration RECOVERY_LIMIT = Duration.ofMinutes(4);
     private static final String NOTIFY = "/etc/keepalived/notify.sh";
     private static final String HOOK_LOG = "/var/log/qube/kpld.log";

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 @EndToEnd
 @Tag("soak")
 class VipCasesTest {
-    private static final Duration SOON = Duration.ofSeconds(90);
+    private static final Duration SOON = Polling.LIMIT;
     private static final Duration WATCH = Duration.ofSeconds(8);
 
     private final AgentCluster joined = new AgentCluster();

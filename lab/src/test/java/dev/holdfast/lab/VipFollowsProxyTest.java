@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 @EndToEnd
 @Tag("soak")
 class VipFollowsProxyTest {
-    private static final Duration SOON = Duration.ofMinutes(2);
+    private static final Duration SOON = Polling.LIMIT;
 
     /** Longer than an unresponsive port takes to cause a failover and a warning. */
     private static final Duration WATCH = Duration.ofSeconds(12);

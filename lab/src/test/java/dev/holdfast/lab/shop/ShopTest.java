@@ -1,5 +1,6 @@
 package dev.holdfast.lab.shop;
 
+import dev.holdfast.lab.Polling;
 import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -18,7 +19,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Tag("e2e")
 @Tag("soak")
 class ShopTest {
-    private static final Duration LIMIT = Duration.ofSeconds(90);
+    private static final Duration LIMIT = Polling.LIMIT;
 
     @ParameterizedTest
     @EnumSource
