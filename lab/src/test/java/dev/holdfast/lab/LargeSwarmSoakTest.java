@@ -18,6 +18,10 @@ import org.junit.jupiter.api.parallel.Isolated;
 @Isolated
 class LargeSwarmSoakTest {
     private static final String TOO_LARGE = "swarm-too-large";
+
+    /** Reading this many services is limited by the CPU. The timeout is still shorter than the default {@code patience}. */
+    private static final Duration LIMIT = Duration.ofMinutes(8);
+
     private static final Size SMALL = new Size(20, 1, 1);
 
     /** The most services and tasks that Holdfast supports, with Docker's default task history. */
@@ -35,7 +39,7 @@ class LargeSwarmSoakTest {
 
         swarm.resize(new Size(20_000, 1, 1));
 
-        agents.forEach(agent -> waitFor("the finding on " + agent.host())
+        agents.forEach(agent -> waitFor("the finding on " + agent.host(), LIMIT)
                 .until(() ->
                         agent.status().path("problems").findValuesAsText("code").contains(TOO_LARGE)));
         holdsFor(
@@ -70,8 +74,8 @@ class LargeSwarmSoakTest {
 
         // A third of the services go down with their host, and need a pin.
         swarm.setReadyHosts(2);
-        waitFor("a pin").until(() -> agent.log().contains("customer-1001_database"));
-        waitFor("the lost node").until(() -> agent.problems().contains("node-down"));
+        waitFor("a pin", LIMIT).until(() -> agent.log().contains("customer-1001_database"));
+        waitFor("the lost node", LIMIT).until(() -> agent.problems().contains("node-down"));
         awaitOutput(agent, "customer-2_database is not running", "status");
         assertThat(agent.cluster().at("/agents/0/status").toString())
                 .as("a report that peers accept")
@@ -82,19 +86,19 @@ class LargeSwarmSoakTest {
         assertThat(agent.terminate()).isZero();
         agent.restart();
         awaitServices(agent, AT_LIMIT.services());
-        waitFor("a forced recovery", Polling.LIMIT.multipliedBy(2))
+        waitFor("a forced recovery", LIMIT)
                 .until(() -> swarm.changes().contains("POST /swarm/init"));
         assertThat(agent.process().isAlive()).isTrue();
     }
 
     /** Repeats the command, because it may time out on a machine that is busy with other tests. */
     private static void awaitOutput(AgentProcess agent, String expected, String... command) {
-        waitFor(expected + " in the output of " + command[0])
+        waitFor(expected + " in the output of " + command[0], LIMIT)
                 .until(() -> agent.tryCommand(command).out().contains(expected));
     }
 
     private static void awaitServices(AgentProcess agent, int count) {
-        waitFor("the services that " + agent.host() + " knows")
+        waitFor("the services that " + agent.host() + " knows", LIMIT)
                 .until(
                         () -> {
                             var list = agent.status().path("serviceList");

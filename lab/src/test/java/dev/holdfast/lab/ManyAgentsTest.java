@@ -44,14 +44,15 @@ class ManyAgentsTest {
                 agents.add(AgentProcess.start(host, config(host, agents.size()) + AgentCluster.sameSecret(host)));
             }
             AgentProcess first = agents.getFirst();
-            waitFor("hosts in view", SOON)
+            // The status command times out while so many agents are starting.
+waitFor("hosts in view", SOON).ignoreException(LabException.class)
                     .until(
                             () -> first.command("status")
                                     .lines()
                                     .filter(line -> line.contains(" BACKUP"))
                                     .count(),
                             equalTo((long) count));
-            waitFor("problems", SOON)
+            waitFor("problems", SOON).ignoreException(LabException.class)
                     .until(
                             () -> first.json("status", "--all", "--json")
                                     .path("problems")
