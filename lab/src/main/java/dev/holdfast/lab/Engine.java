@@ -1,5 +1,6 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Polling.waitFor;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -80,6 +81,16 @@ public abstract sealed class Engine permits Dockerd, VirtualMachine {
         } catch (IOException e) {
             return MissingNode.getInstance();
         }
+    }
+
+    /** Like {@link #get}, but waits for a successful response, so that a slow engine is not mistaken for an empty one. */
+    public JsonNode awaitGet(String path) {
+        return waitFor("the engine of " + host + " to return " + path).until(() -> get(path), node -> !node.isMissingNode());
+    }
+
+    /** Returns the ID of the engine's Swarm node, or an empty string if it is in no Swarm. */
+    public String nodeId() {
+        return awaitGet("/info").at("/Swarm/NodeID").asText();
     }
 
     /** Returns whether the engine responds to a ping within 2 s. */

@@ -85,7 +85,7 @@ public final class NginxSite {
             Dockerd drained = owner();
             Swarm.setAvailability(manager, drained.host().name(), "drain");
             waitFor("the task to end", LIMIT)
-                    .until(() -> drained.get("/containers/json").isEmpty());
+                    .until(() -> drained.awaitGet("/containers/json").isEmpty());
             Swarm.setAvailability(manager, drained.host().name(), "active");
             awaitHealthyContainers();
         });

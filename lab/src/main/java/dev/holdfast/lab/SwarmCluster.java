@@ -44,7 +44,10 @@ public final class SwarmCluster {
                     sorted(Swarm.networks(engine)));
         }
 
-        private static List<String> sorted(List<String> names) {
+        /** Returns whether no field is empty, which shows that the engine has answered every request. */
+public boolean hasEveryKind() { return !cluster.isEmpty() && Stream.of(services, secrets, configs, networks).noneMatch(List::isEmpty); }
+
+private static List<String> sorted(List<String> names) {
             return names.stream().sorted().toList();
         }
     }

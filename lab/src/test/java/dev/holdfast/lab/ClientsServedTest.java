@@ -99,9 +99,9 @@ class ClientsServedTest {
 
         waitFor("the overlap to be resolved", LIMIT)
                 .until(() -> !agent.problems().contains("subnet-overlap"));
-        assertThat(manager.get("/networks/ingress").at("/IPAM/Config/0/Subnet").asText())
+        assertThat(manager.awaitGet("/networks/ingress").at("/IPAM/Config/0/Subnet").asText())
                 .isEqualTo("10.255.0.0/24");
-        assertThat(manager.get("/services/page")
+        assertThat(manager.awaitGet("/services/page")
                         .at("/Endpoint/Ports/0/PublishedPort")
                         .asInt())
                 .isEqualTo(80);

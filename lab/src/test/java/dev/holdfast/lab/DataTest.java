@@ -240,8 +240,7 @@ class DataTest {
     }
 
     /** Returns the states of the clients' tasks that Swarm has not shut down. */
-    private static List<String> clientStates(Dockerd manager) {
-        return manager.get("/tasks")
+    private static List<String> clientStates(Dockerd manager) { return manager.awaitGet("/tasks")
                 .valueStream()
                 .filter(task -> task.at("/Spec/RestartPolicy/MaxAttempts").asInt() > 0)
                 .filter(task -> !task.path("DesiredState").asText().equals("shutdown"))
@@ -331,7 +330,7 @@ class DataTest {
     }
 
     private static String spec(Dockerd manager, String service) {
-        return manager.get("/services/" + service).path("Spec").toString();
+        return manager.awaitGet("/services/" + service).path("Spec").toString();
     }
 
     private static boolean warnsOf(AgentProcess agent, String service) {

@@ -1,5 +1,6 @@
 package dev.holdfast.lab;
 
+import static org.hamcrest.Matchers.hasItem;
 import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.hamcrest.Matchers.equalTo;
@@ -109,7 +110,7 @@ class FenceCheckSoakTest {
         cluster.awaitAllManagers(LIMIT);
         agent.awaitSwarmState("HAS_LEADER", LIMIT);
         assertThat(cluster.forceCalls()).isZero();
-        assertThat(Swarm.services(survivor)).contains(service);
+        waitFor("the services of m1").until(() -> Swarm.services(survivor), hasItem(service));
     }
 
     private void powerOff(Dockerd engine) {

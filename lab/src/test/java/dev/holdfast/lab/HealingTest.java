@@ -142,7 +142,7 @@ class HealingTest {
         first.docker(
                 "node",
                 "promote",
-                third.get("/info").path("Swarm").path("NodeID").asText());
+                third.nodeId());
         waitFor("three managers")
                 .until(() -> Swarm.nodes(first).stream()
                                 .filter(Swarm.Node::reachableManager)

@@ -203,10 +203,8 @@ final class LosslessCluster {
         return homes.containsKey(service) ? "database" : "web";
     }
 
-    /** Returns a service as a manager sees it. Each service has a stack of the same name. */
-    static JsonNode inspect(Dockerd manager, String service) {
-        return manager.get("/services/" + service + "_" + service);
-    }
+    /** Returns the path of a service in Docker's API. Each service has a stack of the same name. */
+static String pathOf(String service) { return "/services/" + service + "_" + service; }
 
     static boolean runs(Dockerd engine, String service) {
         return engine.get("/containers/json")
@@ -269,7 +267,7 @@ final class LosslessCluster {
                         () -> {
                             Dockerd leader = SwarmCluster.awaitLeader(side, LIMIT);
                             JsonNode listed = leader.get("/secrets");
-                            JsonNode catalog = inspect(leader, CATALOG);
+                            JsonNode catalog = leader.get(pathOf(CATALOG));
                             return listed.isMissingNode() || catalog.isMissingNode()
                                     ? null
                                     : new State(
@@ -413,7 +411,7 @@ final class LosslessCluster {
             if (!runs(home, database)) {
                 leftovers.add(database + " is not running");
             }
-            JsonNode placement = inspect(manager, database).at("/Spec/TaskTemplate/Placement");
+            JsonNode placement = manager.get(pathOf(database)).at("/Spec/TaskTemplate/Placement");
             if (!placement.path("Constraints").isEmpty()) {
                 leftovers.add(database + " has the placement " + placement);
             }

@@ -258,7 +258,7 @@ class LosslessOutageSoakTest {
     }
 
     private static boolean isPinned(Dockerd manager, String database) {
-        return !LosslessCluster.inspect(manager, database)
+        return !manager.awaitGet(LosslessCluster.pathOf(database))
                 .at("/Spec/TaskTemplate/Placement/Constraints")
                 .isEmpty();
     }

@@ -78,10 +78,10 @@ class LyingAgentTest {
                 liar,
                 SECRET,
                 honest,
-                survivor.get("/swarm").path("ID").asText(),
+                survivor.awaitGet("/swarm").path("ID").asText(),
                 managers.stream()
                         .map(engine ->
-                                engine.get("/info").path("Swarm").path("NodeID").asText())
+                                engine.nodeId())
                         .toList());
         waitFor("the liar to be heard", SOON)
                 .until(() -> master.command("status", "localhost").contains("liar"));

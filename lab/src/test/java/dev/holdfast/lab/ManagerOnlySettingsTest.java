@@ -110,7 +110,7 @@ class ManagerOnlySettingsTest {
                 .docker(
                         "node",
                         "promote",
-                        engines.getLast().get("/info").at("/Swarm/NodeID").asText());
+                        engines.getLast().nodeId());
         agents.forEach(agent -> agent.awaitSwarmState("HAS_LEADER", LIMIT));
         for (AgentProcess agent : agents) {
             waitFor(agent.host() + " to drop the forgery")

@@ -182,7 +182,7 @@ enum NoSwarmToHeal implements SwarmTrial.Scenario {
                     .docker(
                             "node",
                             "demote",
-                            engine.get("/info").path("Swarm").path("NodeID").asText());
+                            engine.nodeId());
             waitFor("a single manager").until(() -> SwarmCluster.reachableManagers(trial.manager(1)) == 1);
             engine.docker("swarm", "leave", "--force");
             // The part before the last dash is the digest of the cluster's certificate; the last one is the secret.

@@ -96,7 +96,7 @@ class OperatorTest {
         lab.awaitSoleOwner(a, Router.VIP, LIMIT);
         agentA.awaitSwarmState("HAS_LEADER", LIMIT);
         agentB.awaitSwarmState("HAS_LEADER", LIMIT);
-        String nodeA = engineA.get("/info").path("Swarm").path("NodeID").asText();
+        String nodeA = engineA.nodeId();
 
         Swarm.setAvailability(engineB, nodeA, "drain");
         agentA.awaitVrrpState(Router.INSTANCE, "FAULT", LIMIT);

@@ -107,7 +107,7 @@ class RepairsTest {
         SwarmTrial.run("an engine leaves a VXLAN link behind", lab, Setup.of(1).withClient(), trial -> {
             Dockerd engine = trial.manager(1);
             Host host = engine.host();
-            JsonNode network = engine.get("/networks/backend");
+            JsonNode network = engine.awaitGet("/networks/backend");
             int vni = network.at("/Options/com.docker.network.driver.overlay.vxlanid_list")
                     .asInt();
             String name = "vx-%06x-%.5s".formatted(vni, network.path("Id").asText());
@@ -313,7 +313,7 @@ class RepairsTest {
     }
 
     private static List<String> containers(Dockerd engine, String service) {
-        return engine.get("/containers/json")
+        return engine.awaitGet("/containers/json")
                 .valueStream()
                 .filter(container -> container.at("/Names/0").asText().startsWith("/" + service + "."))
                 .map(container -> container.path("Id").asText())

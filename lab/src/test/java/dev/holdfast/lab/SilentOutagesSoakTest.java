@@ -96,7 +96,7 @@ class SilentOutagesSoakTest {
     }
 
     private void moveHostToItsOwnSwarm() {
-        String oldNode = m2.get("/info").at("/Swarm/NodeID").asText();
+        String oldNode = m2.nodeId();
         m2.docker("swarm", "leave", "--force");
         expectAlert("different-swarm/m2", LIMIT, "is in no Swarm", "Rejoin m2");
         m2.docker("swarm", "init", "--advertise-addr", m2.host().address());
@@ -140,7 +140,7 @@ class SilentOutagesSoakTest {
 
     private static String addressOf(Dockerd engine, String name) {
         String id = engine.docker("ps", "--quiet", "--filter", "name=" + name).strip();
-        return engine.get("/containers/" + id + "/json")
+        return engine.awaitGet("/containers/" + id + "/json")
                 .at("/NetworkSettings/Networks/net/IPAddress")
                 .asText();
     }

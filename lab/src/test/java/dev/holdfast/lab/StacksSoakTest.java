@@ -39,7 +39,7 @@ class StacksSoakTest {
                     .noneMatch(problem -> problem.path("code").asText().equals("service-not-pinned")
                             && problem.path("detail").asText().matches(".*(cache|grace|shared|tied)_it.*"));
             String volume = recoveringManager
-                    .get("/containers/" + task(recoveringManager, "cache") + "/json")
+                    .awaitGet("/containers/" + task(recoveringManager, "cache") + "/json")
                     .at("/Mounts/0/Name")
                     .asText();
 
@@ -186,7 +186,7 @@ class StacksSoakTest {
 
     /** {@return the id of the stack's running container on that engine; empty if there is none} */
     private static String task(Dockerd engine, String stack) {
-        return engine.get("/containers/json")
+        return engine.awaitGet("/containers/json")
                 .valueStream()
                 .filter(container -> container.at("/Names/0").asText().startsWith("/" + stack + "_it"))
                 .map(container -> container.path("Id").asText())

@@ -1,5 +1,6 @@
 package dev.holdfast.lab;
 
+import static org.hamcrest.Matchers.hasItem;
 import static dev.holdfast.lab.Polling.holdsFor;
 import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -229,8 +230,7 @@ class SwarmMatrixSoakTest {
             trial.assertForces(1);
             trial.powerOn(List.of(recoveringManager));
             trial.assertKept(trial.cluster().awaitAllManagers(SwarmTrial.REJOIN.plus(SwarmTrial.REJOIN)));
-            assertThat(Swarm.secrets(trial.cluster().awaitAllManagers(SwarmTrial.RAFT)))
-                    .contains("later");
+            waitFor("the secrets").until(() -> Swarm.secrets(trial.cluster().awaitAllManagers(SwarmTrial.RAFT)), hasItem("later"));
             trial.assertForces(1);
         });
     }

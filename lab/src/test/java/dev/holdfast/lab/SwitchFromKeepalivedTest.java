@@ -1,5 +1,6 @@
 package dev.holdfast.lab;
 
+import static org.hamcrest.Matchers.equalTo;
 import static dev.holdfast.lab.Polling.holdsFor;
 import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -83,7 +84,7 @@ class SwitchFromKeepalivedTest {
         Swarm.createService(third, "app", 1);
         waitFor("app to run", SOON).until(() -> runsApp(first) || runsApp(second));
         Swarm.setAvailability(third, "m3", "active");
-        SwarmCluster.Contents before = SwarmCluster.Contents.of(third);
+        SwarmCluster.Contents before = waitFor("the contents of the Swarm").until(() -> SwarmCluster.Contents.of(third), SwarmCluster.Contents::hasEveryKind);
         holdsFor("the agents to have time to see it", Duration.ofSeconds(20), () -> !runsApp(third));
 
         first.host().link().unplug();
@@ -97,7 +98,7 @@ class SwitchFromKeepalivedTest {
                     hosts.getLast().run("holdfast", "status", "localhost").out(), e);
         }
         assertThat(swarm.forceCalls()).isOne();
-        assertThat(SwarmCluster.Contents.of(third)).isEqualTo(before);
+        waitFor("the contents of the Swarm").until(() -> SwarmCluster.Contents.of(third), equalTo(before));
         assertThat(hosts).noneMatch(host -> host.run("test", "-e", HOOK_LOG).ok());
     }
 

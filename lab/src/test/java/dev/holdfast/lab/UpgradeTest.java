@@ -65,7 +65,7 @@ class UpgradeTest {
                 .orThrow();
         String settings = settingsOf(first);
         assertThat(settings).contains("manual", WITNESSES, AlertReceiver.URL);
-        JsonNode placement = manager.get("/services/db").at("/Spec/TaskTemplate/Placement");
+        JsonNode placement = manager.awaitGet("/services/db").at("/Spec/TaskTemplate/Placement");
         List<String> history = historyOf(first);
         List<String> journals = hosts.stream().map(UpgradeTest::operationsOf).toList();
         messages.clear();
@@ -95,7 +95,7 @@ class UpgradeTest {
         assertThat(hosts)
                 .zipSatisfy(
                         journals, (host, old) -> assertThat(operationsOf(host)).startsWith(old));
-        assertThat(manager.get("/services/db").at("/Spec/TaskTemplate/Placement"))
+        assertThat(manager.awaitGet("/services/db").at("/Spec/TaskTemplate/Placement"))
                 .isEqualTo(placement);
         hosts.forEach(host -> System.out.println(on(host, "journalctl --unit holdfast | grep -E 'broken|Starting'")));
         manager.docker("node", "update", "--label-add=ssd=yes", "m1");

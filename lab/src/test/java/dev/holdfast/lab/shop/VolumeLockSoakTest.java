@@ -1,5 +1,6 @@
 package dev.holdfast.lab.shop;
 
+import static org.hamcrest.Matchers.not;
 import static dev.holdfast.lab.Polling.holdsFor;
 import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -39,6 +40,7 @@ import org.junit.jupiter.api.Timeout;
 @Tag("soak")
 class VolumeLockSoakTest {
     private static final String ON_WORKER = "--constraint=node.hostname==h2";
+private static final String NO_SERVER = "127.0.0.1";
 
     private final List<Message> messages = new CopyOnWriteArrayList<>();
     private final Map<Dockerd, Orders> orders = new HashMap<>();
@@ -132,7 +134,8 @@ class VolumeLockSoakTest {
         // PostgreSQL checks its lock file once a minute, so the loss of writes can take that long to show.
         letPass(90);
         orders.forEach((engine, client) -> {
-            Orders.Count count = client.count(Polling.LIMIT, List.of(addressOn(engine)));
+            String address = waitFor("the database on " + engine.host()).until(() -> addressOn(engine), not(NO_SERVER));
+Orders.Count count = client.count(Polling.LIMIT, List.of(address));
             System.out.println(engine.host() + " with Docker " + engine.version() + ": " + count);
             assertThat(count.lost()).isZero();
         });
@@ -220,7 +223,7 @@ class VolumeLockSoakTest {
     }
 
     private static List<String> containers(Dockerd engine) {
-        return engine.get("/containers/json")
+        return engine.awaitGet("/containers/json")
                 .valueStream()
                 .map(container -> container.path("Id").asText().substring(0, 12))
                 .toList();
@@ -237,7 +240,7 @@ class VolumeLockSoakTest {
                         container.getValue().path("IPv4Address").asText().replaceFirst("/.*", ""))
                 .toList();
         return addresses.isEmpty()
-                ? "127.0.0.1"
+                ? NO_SERVER
                 : addresses.get(ThreadLocalRandom.current().nextInt(addresses.size()));
     }
 
