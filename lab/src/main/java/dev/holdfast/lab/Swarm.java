@@ -210,16 +210,8 @@ public final class Swarm {
     }
 
     private static void create(Engine manager, String kind, String name, String value) {
-        Command.run(
-                        "sh",
-                        "-c",
-                        "printf %s \"$1\" | docker -H \"$2\" \"$3\" create \"$4\" -",
-                        "sh",
-                        value,
-                        manager.url(),
-                        kind,
-                        name)
-                .orThrow();
+        String file = manager.host().write(name + "." + kind, value).toString();
+        retryDuringElections(manager, kind, "create", name, file);
     }
 
     /** Creates an overlay network. */

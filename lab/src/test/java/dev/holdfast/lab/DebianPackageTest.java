@@ -1,5 +1,6 @@
 package dev.holdfast.lab;
 
+import static org.hamcrest.Matchers.containsString;
 import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.hamcrest.Matchers.equalTo;
@@ -278,7 +279,7 @@ class DebianPackageTest {
 
         debian.write(CONFIG, Router.of(Mode.V3_FAST, 999).holdfast(a));
         assertThat(debian.run("systemctl", "reload", UNIT).ok()).isFalse();
-        assertThat(journal(debian, "err")).contains("priority = 999 is not accepted");
+        waitFor("the error").until(() -> journal(debian, "err"), containsString("priority = 999 is not accepted"));
         waitFor("the problem to fire")
                 .until(() -> debian.run("curl", "-s", "127.0.0.1:9651/metrics")
                         .out()
@@ -370,7 +371,7 @@ class DebianPackageTest {
                 .singleElement()
                 .asString()
                 .contains(TransitionReason.MASTER_RESIGNED.text());
-        assertThat(journal(debian)).contains("stopped (" + b.address() + " took over");
+        waitFor("the journal").until(() -> journal(debian), containsString("stopped (" + b.address() + " took over"));
 
         debian.run("dpkg", "--purge", "holdfast").orThrow();
         lab.awaitSoleOwner(b, Router.VIP, SOON);

@@ -1,5 +1,7 @@
 package dev.holdfast.lab;
 
+import static org.hamcrest.Matchers.greaterThanOrEqualTo;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -158,7 +160,8 @@ enum NoSwarmToHeal implements SwarmTrial.Scenario {
             }
             trial.agent(restored).awaitSwarmState("HAS_LEADER", Polling.LIMIT);
             // The agent records the last index of the Raft log once a minute.
-            SwarmTrial.pass(Duration.ofSeconds(75));
+            long index = lost.awaitGet("/configs/later29").at("/Version/Index").asLong();
+waitFor("the saved index of the Raft log").until(() -> savedLogIndex(restored), greaterThanOrEqualTo(index));
             lost.host().link().cut();
             restored.kill();
             Command.run("sh", "-c", "rm -r $0 && mv $0.backup $0", directory).orThrow();
@@ -211,7 +214,11 @@ enum NoSwarmToHeal implements SwarmTrial.Scenario {
         this.managers = managers;
     }
 
-    private static boolean isEncrypted(Path key) {
+    private static long savedLogIndex(Dockerd engine) throws IOException {
+return new ObjectMapper().readTree(engine.host().read("state/memory.json")).at("/raftState/lastLogIndex").asLong();
+}
+
+private static boolean isEncrypted(Path key) {
         try {
             return Files.readString(key).startsWith("-----BEGIN ENCRYPTED");
         } catch (IOException e) {

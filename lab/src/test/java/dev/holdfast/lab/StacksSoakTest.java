@@ -1,5 +1,6 @@
 package dev.holdfast.lab;
 
+import static org.hamcrest.Matchers.equalTo;
 import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -144,8 +145,7 @@ class StacksSoakTest {
         String second = awaitTaskAfter(first, manager);
         manager.docker("kill", second);
         awaitTaskAfter(second, manager);
-        assertThat(manager.get("/services/paused_it").at("/UpdateStatus/State").asText())
-                .isEqualTo("paused");
+        waitFor("the state of the update").until(() -> manager.get("/services/paused_it").at("/UpdateStatus/State").asText(), equalTo("paused"));
     }
 
     private static String awaitTaskAfter(String previous, Dockerd manager) {

@@ -92,7 +92,7 @@ class VipCasesTest {
         up(a, file("both_recreated"));
         up(b, file("both_recreated"));
         lab.awaitSoleOwner(a.host(), ADDRESS, SOON);
-        assertThat(resolves()).isTrue();
+        waitFor("the VIP to answer").until(this::resolves);
         assertThat(a.docker("ps")).contains("health: starting");
     }
 
@@ -143,7 +143,7 @@ class VipCasesTest {
                         .replace("\"53:53", "\"" + ADDRESS + ":53:53")
                         .replace("[nslookup,", "[nslookup, -type=a,"));
         lab.awaitSoleOwner(b.host(), ADDRESS, SOON);
-        assertThat(resolves()).isTrue();
+        waitFor("the VIP to answer").until(this::resolves);
         Examples.compose(b, "run -T --rm app");
     }
 
