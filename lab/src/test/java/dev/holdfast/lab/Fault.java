@@ -1,5 +1,6 @@
 package dev.holdfast.lab;
 
+import java.time.temporal.ChronoUnit;
 import static dev.holdfast.lab.Polling.waitFor;
 import static dev.holdfast.lab.RouterPair.VIP_4;
 import static dev.holdfast.lab.RouterPair.VIP_6;
@@ -220,9 +221,10 @@ enum Fault {
             Instant injectedAt = Instant.now();
             for (Duration offset : new Duration[] {Duration.ofHours(-1), Duration.ofDays(1), Duration.ZERO}) {
                 FakeClock.set(routers.first().host(), offset);
-                assertThat(Duration.between(Instant.now(), timeOf(routers.first())))
-                        .as("the agent uses the fake clock")
-                        .isBetween(offset.minusSeconds(20), offset.plusSeconds(5));
+                // The log's timestamps are rounded down.
+Instant before = Instant.now().truncatedTo(ChronoUnit.SECONDS);
+Instant logged = timeOf(routers.first());
+assertThat(logged.minus(offset)).as("the agent uses the fake clock").isBetween(before, Instant.now());
                 routers.assertStableSince(injectedAt);
                 routers.assertUninterruptedSince(injectedAt);
             }
@@ -343,7 +345,7 @@ enum Fault {
         int logStart = logLength(rival);
         rival.agent().reload(rival.config());
         awaitLogged(rival, logStart, "Configuration reloaded");
-        String line = rival.process().linesFrom(logStart).getFirst().text();
+        String line = rival.process().linesFrom(logStart).stream().map(LabProcess.Line::text).filter(text -> text.contains("Configuration reloaded")).findFirst().orElseThrow();
         return Instant.parse(line.substring(0, line.indexOf(' ')));
     }
 

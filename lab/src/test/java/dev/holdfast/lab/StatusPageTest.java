@@ -36,7 +36,7 @@ class StatusPageTest {
     @ParameterizedTest
     @Tag("soak")
     @EnumSource(names = {"V2_MULTICAST", "V3_FAST"})
-    void reconnectsThroughVipWithinTwoSeconds(Mode mode, Lab lab) throws Exception {
+    void reconnectsThroughVipAfterFailover(Mode mode, Lab lab) throws Exception {
 
         Host a = lab.host("a");
         Host b = lab.host("b");
