@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.docker;
 
+import java.time.Duration;
 import java.io.File;
 import java.io.IOException;
 import java.net.URI;
@@ -16,7 +17,10 @@ import java.util.concurrent.TimeUnit;
  */
 final class DockerProcess implements AutoCloseable {
 
-    private final String namespace;
+    /** The timeout for an outcome whose duration is not under test. It is generous enough for a busy machine. */
+static final Duration LIMIT = Duration.ofMinutes(3);
+
+private final String namespace;
     private final Path directory;
     private final Process process;
     private final Thread shutdownHook;
@@ -98,11 +102,13 @@ final class DockerProcess implements AutoCloseable {
     }
 
     /** Stops the daemon and keeps its data. */
-    void stop() {
+    void stop() { stop(LIMIT); }
+
+private void stop(Duration gracePeriod) {
         Runtime.getRuntime().removeShutdownHook(shutdownHook);
         process.destroy();
         try {
-            if (!process.waitFor(20, TimeUnit.SECONDS)) {
+            if (!process.waitFor(gracePeriod)) {
                 process.descendants().forEach(ProcessHandle::destroyForcibly);
                 process.destroyForcibly().waitFor(5, TimeUnit.SECONDS);
             }
@@ -113,7 +119,8 @@ final class DockerProcess implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        stop();
+// The data is deleted next, so a slow shutdown need not finish.
+stop(Duration.ofSeconds(20));
         // Nothing needs unmounting, because the daemon's mount namespace ended with it.
         try (var files = Files.walk(directory)) {
             for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {

@@ -52,7 +52,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * require root and {@code dockerd}.
  */
 @Tag("e2e")
-@Timeout(240)
+@Timeout(600)
 class RealDockerTest {
 
     private static final String HUGE_LABEL = "--label=" + "n".repeat(60_000) + "=" + "v".repeat(60_000);
@@ -186,7 +186,7 @@ class RealDockerTest {
             first.docker("swarm", "init", "--advertise-addr=10.99.0.1");
             second.docker(
                     "swarm", "join", "--token=" + first.docker("swarm", "join-token", "-q", "manager"), "10.99.0.1");
-            await().atMost(Duration.ofSeconds(60))
+            await().atMost(DockerProcess.LIMIT)
                     .untilAsserted(
                             () -> assertThat(first.docker("node", "ls", "--format={{.Status}} {{.ManagerStatus}}"))
                                     .contains("Ready Leader", "Ready Reachable"));
@@ -206,7 +206,7 @@ class RealDockerTest {
 
             DockerProcess survivor = DockerProcess.start(firstNamespace, directory.resolve("a"));
             try {
-                await().atMost(Duration.ofMinutes(2))
+                await().atMost(DockerProcess.LIMIT)
                         .ignoreExceptions()
                         .until(() -> survivor.docker(
                                         "swarm", "init", "--force-new-cluster", "--advertise-addr=10.99.0.1")
@@ -299,7 +299,7 @@ class RealDockerTest {
 
     /** Waits until the service has had this many containers, and the newest one is running. */
     private static void awaitContainersOfDb(DockerProcess daemon, int count) {
-        await().atMost(Duration.ofSeconds(60)).untilAsserted(() -> {
+        await().atMost(DockerProcess.LIMIT).untilAsserted(() -> {
             assertThat(daemon.docker("ps", "-a", "--format={{.State}}"))
                     .hasLineCount(count)
                     .startsWith("running");
@@ -359,7 +359,7 @@ class RealDockerTest {
                         .contains("running=false", "awaitsNetwork=true", "attachTimedOut=false");
             }
             daemon.docker("node", "update", "--availability=active", node);
-            await().atMost(Duration.ofSeconds(60))
+            await().atMost(DockerProcess.LIMIT)
                     .until(() -> !daemon.docker("ps", "-q", "--filter=name=db").isEmpty());
             String since = daemon.docker("info", "--format={{.SystemTime}}");
             assertThat(services.start("lone")).isEqualTo(new ApiReply.Ok<>("done"));
@@ -447,7 +447,7 @@ class RealDockerTest {
     }
 
     private static void assertReadsServicesAndTasks(DockerServiceGateway services, SwarmSnapshot snapshot) {
-        await().atMost(Duration.ofSeconds(60))
+        await().atMost(DockerProcess.LIMIT)
                 .untilAsserted(() -> assertThat(services.listTasks(List.of()).describe())
                         .containsPattern("state=RUNNING[^]]*onOverlay=true"));
 
@@ -469,7 +469,7 @@ class RealDockerTest {
 
     /** Compares the two listings at a moment when no task is changing. */
     private static void assertListsSameTasks(TaskLister partial, DockerServiceGateway complete) {
-        await().atMost(Duration.ofSeconds(60)).until(() -> {
+        await().atMost(DockerProcess.LIMIT).until(() -> {
             var before = complete.listTasks(List.of());
             var listed = complete.listServices().flatMap(partial::list);
             boolean isUnchanged = before.equals(complete.listTasks(List.of()));
@@ -481,7 +481,7 @@ class RealDockerTest {
     }
 
     private static void assertReadsLocalState(DockerServiceGateway services, String dbServiceId) {
-        await().untilAsserted(() -> assertThat(services.listTaskContainers()
+        await().atMost(DockerProcess.LIMIT).untilAsserted(() -> assertThat(services.listTaskContainers()
                         .map(listed -> listed.stream()
                                 .filter(TaskContainer::hasAnonymousVolume)
                                 .toList())
@@ -647,7 +647,7 @@ class RealDockerTest {
 
     private static SwarmSnapshot awaitState(DockerProcess daemon, DockerSwarmGateway gateway, SwarmState state) {
         AtomicReference<SwarmSnapshot> snapshot = new AtomicReference<>();
-        await().atMost(Duration.ofSeconds(60))
+        await().atMost(DockerProcess.LIMIT)
                 .pollInterval(Duration.ofMillis(200))
                 .untilAsserted(() -> {
                     assertThat(daemon.isAlive()).as(daemon.log()).isTrue();

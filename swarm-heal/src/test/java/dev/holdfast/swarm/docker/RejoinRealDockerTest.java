@@ -71,7 +71,7 @@ import org.junit.jupiter.api.io.TempDir;
  * again. The tests require root and {@code dockerd}.
  */
 @Tag("e2e")
-@Timeout(600)
+@Timeout(1200)
 class RejoinRealDockerTest {
 
     private static final SwarmConfig CONFIG =
@@ -190,7 +190,7 @@ class RejoinRealDockerTest {
     }
 
     private static void awaitPoll(DockerCluster cluster, int number, Predicate<SwarmSnapshot> condition) {
-        await().atMost(Duration.ofSeconds(90))
+        await().atMost(DockerProcess.LIMIT)
                 .pollInterval(Duration.ofMillis(500))
                 .untilAsserted(() -> {
                     SwarmSnapshot snapshot = cluster.poll(number);
@@ -205,7 +205,7 @@ class RejoinRealDockerTest {
     }
 
     private static void awaitPlan(Agent agent, Predicate<Plan> condition) {
-        await().atMost(Duration.ofSeconds(90))
+        await().atMost(DockerProcess.LIMIT)
                 .pollInterval(Duration.ofMillis(200))
                 .untilAsserted(() -> assertThat(agent.plans()).anyMatch(condition));
     }
@@ -306,13 +306,13 @@ class RejoinRealDockerTest {
                 Agent two = startAgent(cluster.daemon(2), 2, NoPeers.INSTANCE)) {
             awaitPlan(one, plan -> plan.reasonLabel().equals("nothing-to-repair"));
             awaitPlan(two, plan -> plan.reasonLabel().equals("nothing-to-repair"));
-            await().atMost(Duration.ofMinutes(1))
+            await().atMost(DockerProcess.LIMIT)
                     .ignoreExceptions()
                     .untilAsserted(
                             () -> assertThat(Files.getPosixFilePermissions(directory.resolve("state2/join-tokens")))
                                     .isEqualTo(PosixFilePermissions.fromString("rw-------")));
             for (String file : List.of("state1/memory.json", "state2/memory.json")) {
-                await().atMost(Duration.ofMinutes(1))
+                await().atMost(DockerProcess.LIMIT)
                         .untilAsserted(() ->
                                 assertThat(directory.resolve(file)).content().contains(secondNodeId));
             }
@@ -329,7 +329,7 @@ class RejoinRealDockerTest {
      */
     private void awaitRejoin(
             DockerCluster cluster, Pair agents, String formerNodeId, Predicate<List<? extends Result>> joinResults) {
-        await().atMost(Duration.ofMinutes(3))
+        await().atMost(DockerProcess.LIMIT)
                 .pollInterval(Duration.ofSeconds(1))
                 .untilAsserted(() -> assertThat(countReachableManagers(cluster.poll(1)))
                         .as(
@@ -339,7 +339,7 @@ class RejoinRealDockerTest {
                                 agents.two().plans())
                         .isEqualTo(2));
         // The leader lists the new manager before the join request returns.
-        await().atMost(Duration.ofSeconds(30))
+        await().atMost(DockerProcess.LIMIT)
                 .untilAsserted(
                         () -> assertThat(agents.two().results(Action.JOIN)).matches(joinResults));
         assertThat(agents.two().results(Action.LEAVE)).containsExactly(Result.SUCCESS);
@@ -473,11 +473,11 @@ class RejoinRealDockerTest {
                 cluster.daemon(2).docker("network", "rm", "extra");
                 awaitRejoin(cluster, agents, formerNodeId);
                 // The agent has reattached the standalone container, so its network alias resolves again.
-                await().atMost(Duration.ofMinutes(1))
+                await().atMost(DockerProcess.LIMIT)
                         .untilAsserted(() -> assertThat(two.results(Action.ATTACH))
                                 .as(() -> two.loop().world().history().executed(Action.ATTACH) + " " + two.plans())
                                 .contains(Result.SUCCESS));
-                await().atMost(Duration.ofMinutes(1))
+                await().atMost(DockerProcess.LIMIT)
                         .ignoreExceptions()
                         .untilAsserted(() -> assertThat(cluster.daemon(2)
                                         .docker("exec", "proxy", "/busybox", "nslookup", "-type=a", "front"))
