@@ -1,6 +1,7 @@
 package dev.holdfast.lab;
 
 import static dev.holdfast.lab.Polling.waitFor;
+
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -85,7 +86,8 @@ public abstract sealed class Engine permits Dockerd, VirtualMachine {
 
     /** Like {@link #get}, but waits for a successful response, so that a slow engine is not mistaken for an empty one. */
     public JsonNode awaitGet(String path) {
-        return waitFor("the engine of " + host + " to return " + path).until(() -> get(path), node -> !node.isMissingNode());
+        return waitFor("the engine of " + host + " to return " + path)
+                .until(() -> get(path), node -> !node.isMissingNode());
     }
 
     /** Returns the ID of the engine's Swarm node, or an empty string if it is in no Swarm. */

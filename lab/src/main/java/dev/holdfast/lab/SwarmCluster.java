@@ -45,9 +45,12 @@ public final class SwarmCluster {
         }
 
         /** Returns whether no field is empty, which shows that the engine has answered every request. */
-public boolean hasEveryKind() { return !cluster.isEmpty() && Stream.of(services, secrets, configs, networks).noneMatch(List::isEmpty); }
+        public boolean hasEveryKind() {
+            return !cluster.isEmpty()
+                    && Stream.of(services, secrets, configs, networks).noneMatch(List::isEmpty);
+        }
 
-private static List<String> sorted(List<String> names) {
+        private static List<String> sorted(List<String> names) {
             return names.stream().sorted().toList();
         }
     }

@@ -128,7 +128,7 @@ enum AgentKilled implements SwarmTrial.Scenario {
         Instant restarted = Instant.now();
         trial.agent(survivor).restart();
         // A longer timeout would hide an agent that mistakes its own restart for a boot.
-SwarmCluster.awaitLeader(List.of(survivor), SwarmTrial.BOOT_GRACE);
+        SwarmCluster.awaitLeader(List.of(survivor), SwarmTrial.BOOT_GRACE);
         trial.agent(survivor).awaitSwarmState("HAS_LEADER", SwarmTrial.RAFT);
         trial.took("leads again", restarted);
         trial.assertKept(survivor);

@@ -174,7 +174,8 @@ class AlertsTest {
         assertThat(untrusted.exit()).isOne();
         assertThat(untrusted.err()).contains("[tls]");
         waitFor("the problem", SOON).until(() -> b.problems().contains("alerts-failing"));
-        waitFor("the failure to be counted").until(() -> b.metric("holdfast_notifications_total", "result", "failure") > 0);
+        waitFor("the failure to be counted")
+                .until(() -> b.metric("holdfast_notifications_total", "result", "failure") > 0);
         for (AgentProcess agent : List.of(a, b)) {
             assertThat(untrusted.err() + agent.log() + agent.cluster() + agent.metrics())
                     .doesNotContain(SECRET);

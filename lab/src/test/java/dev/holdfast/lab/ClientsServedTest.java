@@ -99,7 +99,9 @@ class ClientsServedTest {
 
         waitFor("the overlap to be resolved", LIMIT)
                 .until(() -> !agent.problems().contains("subnet-overlap"));
-        assertThat(manager.awaitGet("/networks/ingress").at("/IPAM/Config/0/Subnet").asText())
+        assertThat(manager.awaitGet("/networks/ingress")
+                        .at("/IPAM/Config/0/Subnet")
+                        .asText())
                 .isEqualTo("10.255.0.0/24");
         assertThat(manager.awaitGet("/services/page")
                         .at("/Endpoint/Ports/0/PublishedPort")

@@ -146,7 +146,9 @@ class ContainerStoryTest {
         hosts.powerOn().accept(lost);
         // The hosts count as lost until their agents have started, which takes much longer on a busy machine.
         waitFor("both hosts to be reachable", LONG)
-                .untilAsserted(() -> assertThat(hosts.holdfast().apply(survivor, "status")).contains("MASTER").doesNotContain("unreachable"));
+                .untilAsserted(() -> assertThat(hosts.holdfast().apply(survivor, "status"))
+                        .contains("MASTER")
+                        .doesNotContain("unreachable"));
         Instant on = Instant.now();
         awaitMessage(BOTH_BACK);
         awaitHealthy(cluster);

@@ -240,7 +240,8 @@ class DataTest {
     }
 
     /** Returns the states of the clients' tasks that Swarm has not shut down. */
-    private static List<String> clientStates(Dockerd manager) { return manager.awaitGet("/tasks")
+    private static List<String> clientStates(Dockerd manager) {
+        return manager.awaitGet("/tasks")
                 .valueStream()
                 .filter(task -> task.at("/Spec/RestartPolicy/MaxAttempts").asInt() > 0)
                 .filter(task -> !task.path("DesiredState").asText().equals("shutdown"))

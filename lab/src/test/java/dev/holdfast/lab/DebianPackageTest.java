@@ -1,8 +1,8 @@
 package dev.holdfast.lab;
 
-import static org.hamcrest.Matchers.containsString;
 import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.hamcrest.Matchers.containsString;
 import static org.hamcrest.Matchers.equalTo;
 
 import dev.holdfast.lab.Router.Mode;

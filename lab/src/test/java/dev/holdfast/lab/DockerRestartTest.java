@@ -112,7 +112,8 @@ class DockerRestartTest {
         waitFor("the status to report it", LONG)
                 .until(() -> holdfast.apply("status").contains("bip must be"));
         assertThat(holdfast.apply("doctor")).containsOnlyOnce(WOULD_NOT_START);
-        boolean canValidate = !survivor.awaitGet("/version").path("Version").asText().startsWith("20.");
+        boolean canValidate =
+                !survivor.awaitGet("/version").path("Version").asText().startsWith("20.");
         if (canValidate) {
             // The lab starts Docker with --debug, and a setting must not be both a flag and in the file.
             Files.writeString(settings, "{ \"debug\": true, \"live-restore\": true }");

@@ -1,6 +1,5 @@
 package dev.holdfast.lab;
 
-import java.time.temporal.ChronoUnit;
 import static dev.holdfast.lab.Polling.waitFor;
 import static dev.holdfast.lab.RouterPair.VIP_4;
 import static dev.holdfast.lab.RouterPair.VIP_6;
@@ -13,6 +12,7 @@ import dev.holdfast.lab.RouterPair.Program;
 import dev.holdfast.lab.RouterPair.Rival;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.Set;
 
 /** The faults that can be injected into the MASTER or the BACKUP of a {@link RouterPair}. */
@@ -222,9 +222,11 @@ enum Fault {
             for (Duration offset : new Duration[] {Duration.ofHours(-1), Duration.ofDays(1), Duration.ZERO}) {
                 FakeClock.set(routers.first().host(), offset);
                 // The log's timestamps are rounded down.
-Instant before = Instant.now().truncatedTo(ChronoUnit.SECONDS);
-Instant logged = timeOf(routers.first());
-assertThat(logged.minus(offset)).as("the agent uses the fake clock").isBetween(before, Instant.now());
+                Instant before = Instant.now().truncatedTo(ChronoUnit.SECONDS);
+                Instant logged = timeOf(routers.first());
+                assertThat(logged.minus(offset))
+                        .as("the agent uses the fake clock")
+                        .isBetween(before, Instant.now());
                 routers.assertStableSince(injectedAt);
                 routers.assertUninterruptedSince(injectedAt);
             }
@@ -345,7 +347,11 @@ assertThat(logged.minus(offset)).as("the agent uses the fake clock").isBetween(b
         int logStart = logLength(rival);
         rival.agent().reload(rival.config());
         awaitLogged(rival, logStart, "Configuration reloaded");
-        String line = rival.process().linesFrom(logStart).stream().map(LabProcess.Line::text).filter(text -> text.contains("Configuration reloaded")).findFirst().orElseThrow();
+        String line = rival.process().linesFrom(logStart).stream()
+                .map(LabProcess.Line::text)
+                .filter(text -> text.contains("Configuration reloaded"))
+                .findFirst()
+                .orElseThrow();
         return Instant.parse(line.substring(0, line.indexOf(' ')));
     }
 

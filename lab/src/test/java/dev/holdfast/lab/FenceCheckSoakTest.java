@@ -1,9 +1,9 @@
 package dev.holdfast.lab;
 
-import static org.hamcrest.Matchers.hasItem;
 import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.hamcrest.Matchers.equalTo;
+import static org.hamcrest.Matchers.hasItem;
 
 import java.nio.file.Path;
 import java.time.Duration;

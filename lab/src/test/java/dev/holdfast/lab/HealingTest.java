@@ -139,10 +139,7 @@ class HealingTest {
         agentC.awaitRefusal("not-a-manager", LIMIT);
         agentC.awaitVrrpState(Router.INSTANCE, "MASTER", LIMIT);
         assertThat(third.forceCalls()).isZero();
-        first.docker(
-                "node",
-                "promote",
-                third.nodeId());
+        first.docker("node", "promote", third.nodeId());
         waitFor("three managers")
                 .until(() -> Swarm.nodes(first).stream()
                                 .filter(Swarm.Node::reachableManager)

@@ -139,7 +139,9 @@ class IncidentsTest {
         agents.subList(0, 2).forEach(AgentProcess::restart);
         awaitResolved();
 
-        assertThat(survivor.awaitGet("/nodes").findValuesAsText("Reachability")).filteredOn("reachable"::equals).hasSize(3);
+        assertThat(survivor.awaitGet("/nodes").findValuesAsText("Reachability"))
+                .filteredOn("reachable"::equals)
+                .hasSize(3);
         assertThat(messages)
                 .extracting(Message::title)
                 .hasSizeLessThanOrEqualTo(4)

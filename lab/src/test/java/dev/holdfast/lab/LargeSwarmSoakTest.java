@@ -86,8 +86,7 @@ class LargeSwarmSoakTest {
         assertThat(agent.terminate()).isZero();
         agent.restart();
         awaitServices(agent, AT_LIMIT.services());
-        waitFor("a forced recovery", LIMIT)
-                .until(() -> swarm.changes().contains("POST /swarm/init"));
+        waitFor("a forced recovery", LIMIT).until(() -> swarm.changes().contains("POST /swarm/init"));
         assertThat(agent.process().isAlive()).isTrue();
     }
 

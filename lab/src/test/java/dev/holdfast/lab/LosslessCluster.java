@@ -204,7 +204,9 @@ final class LosslessCluster {
     }
 
     /** Returns the path of a service in Docker's API. Each service has a stack of the same name. */
-static String pathOf(String service) { return "/services/" + service + "_" + service; }
+    static String pathOf(String service) {
+        return "/services/" + service + "_" + service;
+    }
 
     static boolean runs(Dockerd engine, String service) {
         return engine.get("/containers/json")

@@ -79,10 +79,7 @@ class LyingAgentTest {
                 SECRET,
                 honest,
                 survivor.awaitGet("/swarm").path("ID").asText(),
-                managers.stream()
-                        .map(engine ->
-                                engine.nodeId())
-                        .toList());
+                managers.stream().map(Dockerd::nodeId).toList());
         waitFor("the liar to be heard", SOON)
                 .until(() -> master.command("status", "localhost").contains("liar"));
         holdsFor(

@@ -106,11 +106,7 @@ class ManagerOnlySettingsTest {
         send(founder.host(), token, promoted, FORGERY);
         assertThat(promoted.command("get", "policy")).isEqualTo("guarded\n");
         Swarm.form(engines.subList(0, 1), engines.subList(1, 2));
-        engines.getFirst()
-                .docker(
-                        "node",
-                        "promote",
-                        engines.getLast().nodeId());
+        engines.getFirst().docker("node", "promote", engines.getLast().nodeId());
         agents.forEach(agent -> agent.awaitSwarmState("HAS_LEADER", LIMIT));
         for (AgentProcess agent : agents) {
             waitFor(agent.host() + " to drop the forgery")

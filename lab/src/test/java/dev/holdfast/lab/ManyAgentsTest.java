@@ -45,14 +45,16 @@ class ManyAgentsTest {
             }
             AgentProcess first = agents.getFirst();
             // The status command times out while so many agents are starting.
-waitFor("hosts in view", SOON).ignoreException(LabException.class)
+            waitFor("hosts in view", SOON)
+                    .ignoreException(LabException.class)
                     .until(
                             () -> first.command("status")
                                     .lines()
                                     .filter(line -> line.contains(" BACKUP"))
                                     .count(),
                             equalTo((long) count));
-            waitFor("problems", SOON).ignoreException(LabException.class)
+            waitFor("problems", SOON)
+                    .ignoreException(LabException.class)
                     .until(
                             () -> first.json("status", "--all", "--json")
                                     .path("problems")

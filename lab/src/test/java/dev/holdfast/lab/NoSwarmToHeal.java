@@ -1,15 +1,14 @@
 package dev.holdfast.lab;
 
-import static org.hamcrest.Matchers.greaterThanOrEqualTo;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.hamcrest.Matchers.greaterThanOrEqualTo;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 
@@ -161,7 +160,8 @@ enum NoSwarmToHeal implements SwarmTrial.Scenario {
             trial.agent(restored).awaitSwarmState("HAS_LEADER", Polling.LIMIT);
             // The agent records the last index of the Raft log once a minute.
             long index = lost.awaitGet("/configs/later29").at("/Version/Index").asLong();
-waitFor("the saved index of the Raft log").until(() -> savedLogIndex(restored), greaterThanOrEqualTo(index));
+            waitFor("the saved index of the Raft log")
+                    .until(() -> savedLogIndex(restored), greaterThanOrEqualTo(index));
             lost.host().link().cut();
             restored.kill();
             Command.run("sh", "-c", "rm -r $0 && mv $0.backup $0", directory).orThrow();
@@ -181,11 +181,7 @@ waitFor("the saved index of the Raft log").until(() -> savedLogIndex(restored), 
         public void run(SwarmTrial trial) {
             Dockerd engine = trial.manager(2);
             String token = trial.manager(1).docker("swarm", "join-token", "-q", "manager");
-            trial.manager(1)
-                    .docker(
-                            "node",
-                            "demote",
-                            engine.nodeId());
+            trial.manager(1).docker("node", "demote", engine.nodeId());
             waitFor("a single manager").until(() -> SwarmCluster.reachableManagers(trial.manager(1)) == 1);
             engine.docker("swarm", "leave", "--force");
             // The part before the last dash is the digest of the cluster's certificate; the last one is the secret.
@@ -215,10 +211,13 @@ waitFor("the saved index of the Raft log").until(() -> savedLogIndex(restored), 
     }
 
     private static long savedLogIndex(Dockerd engine) throws IOException {
-return new ObjectMapper().readTree(engine.host().read("state/memory.json")).at("/raftState/lastLogIndex").asLong();
-}
+        return new ObjectMapper()
+                .readTree(engine.host().read("state/memory.json"))
+                .at("/raftState/lastLogIndex")
+                .asLong();
+    }
 
-private static boolean isEncrypted(Path key) {
+    private static boolean isEncrypted(Path key) {
         try {
             return Files.readString(key).startsWith("-----BEGIN ENCRYPTED");
         } catch (IOException e) {

@@ -1,8 +1,8 @@
 package dev.holdfast.lab;
 
-import static org.hamcrest.Matchers.equalTo;
 import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.hamcrest.Matchers.equalTo;
 
 import dev.holdfast.lab.SwarmTrial.Setup;
 import java.nio.file.Files;
@@ -145,7 +145,12 @@ class StacksSoakTest {
         String second = awaitTaskAfter(first, manager);
         manager.docker("kill", second);
         awaitTaskAfter(second, manager);
-        waitFor("the state of the update").until(() -> manager.get("/services/paused_it").at("/UpdateStatus/State").asText(), equalTo("paused"));
+        waitFor("the state of the update")
+                .until(
+                        () -> manager.get("/services/paused_it")
+                                .at("/UpdateStatus/State")
+                                .asText(),
+                        equalTo("paused"));
     }
 
     private static String awaitTaskAfter(String previous, Dockerd manager) {

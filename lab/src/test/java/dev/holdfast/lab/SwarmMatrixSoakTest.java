@@ -1,10 +1,10 @@
 package dev.holdfast.lab;
 
-import static org.hamcrest.Matchers.hasItem;
 import static dev.holdfast.lab.Polling.holdsFor;
 import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.hamcrest.Matchers.equalTo;
+import static org.hamcrest.Matchers.hasItem;
 
 import dev.holdfast.lab.SwarmTrial.Setup;
 import java.time.Duration;
@@ -230,7 +230,8 @@ class SwarmMatrixSoakTest {
             trial.assertForces(1);
             trial.powerOn(List.of(recoveringManager));
             trial.assertKept(trial.cluster().awaitAllManagers(SwarmTrial.REJOIN.plus(SwarmTrial.REJOIN)));
-            waitFor("the secrets").until(() -> Swarm.secrets(trial.cluster().awaitAllManagers(SwarmTrial.RAFT)), hasItem("later"));
+            waitFor("the secrets")
+                    .until(() -> Swarm.secrets(trial.cluster().awaitAllManagers(SwarmTrial.RAFT)), hasItem("later"));
             trial.assertForces(1);
         });
     }

@@ -1,9 +1,9 @@
 package dev.holdfast.lab;
 
-import static org.hamcrest.Matchers.equalTo;
 import static dev.holdfast.lab.Polling.holdsFor;
 import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.hamcrest.Matchers.equalTo;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -84,7 +84,8 @@ class SwitchFromKeepalivedTest {
         Swarm.createService(third, "app", 1);
         waitFor("app to run", SOON).until(() -> runsApp(first) || runsApp(second));
         Swarm.setAvailability(third, "m3", "active");
-        SwarmCluster.Contents before = waitFor("the contents of the Swarm").until(() -> SwarmCluster.Contents.of(third), SwarmCluster.Contents::hasEveryKind);
+        SwarmCluster.Contents before = waitFor("the contents of the Swarm")
+                .until(() -> SwarmCluster.Contents.of(third), SwarmCluster.Contents::hasEveryKind);
         holdsFor("the agents to have time to see it", Duration.ofSeconds(20), () -> !runsApp(third));
 
         first.host().link().unplug();

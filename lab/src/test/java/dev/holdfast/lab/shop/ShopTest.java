@@ -1,6 +1,5 @@
 package dev.holdfast.lab.shop;
 
-import dev.holdfast.lab.Polling;
 import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -8,6 +7,7 @@ import dev.holdfast.lab.AgentCluster;
 import dev.holdfast.lab.Dockerd;
 import dev.holdfast.lab.Host;
 import dev.holdfast.lab.Lab;
+import dev.holdfast.lab.Polling;
 import dev.holdfast.lab.Swarm;
 import java.time.Duration;
 import java.util.List;

@@ -1,9 +1,9 @@
 package dev.holdfast.lab.shop;
 
-import static org.hamcrest.Matchers.not;
 import static dev.holdfast.lab.Polling.holdsFor;
 import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.hamcrest.Matchers.not;
 
 import dev.holdfast.lab.AlertReceiver;
 import dev.holdfast.lab.AlertReceiver.Message;
@@ -40,7 +40,7 @@ import org.junit.jupiter.api.Timeout;
 @Tag("soak")
 class VolumeLockSoakTest {
     private static final String ON_WORKER = "--constraint=node.hostname==h2";
-private static final String NO_SERVER = "127.0.0.1";
+    private static final String NO_SERVER = "127.0.0.1";
 
     private final List<Message> messages = new CopyOnWriteArrayList<>();
     private final Map<Dockerd, Orders> orders = new HashMap<>();
@@ -135,7 +135,7 @@ private static final String NO_SERVER = "127.0.0.1";
         letPass(90);
         orders.forEach((engine, client) -> {
             String address = waitFor("the database on " + engine.host()).until(() -> addressOn(engine), not(NO_SERVER));
-Orders.Count count = client.count(Polling.LIMIT, List.of(address));
+            Orders.Count count = client.count(Polling.LIMIT, List.of(address));
             System.out.println(engine.host() + " with Docker " + engine.version() + ": " + count);
             assertThat(count.lost()).isZero();
         });

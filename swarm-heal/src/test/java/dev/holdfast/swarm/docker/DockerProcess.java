@@ -1,12 +1,12 @@
 package dev.holdfast.swarm.docker;
 
-import java.time.Duration;
 import java.io.File;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -18,9 +18,9 @@ import java.util.concurrent.TimeUnit;
 final class DockerProcess implements AutoCloseable {
 
     /** The timeout for an outcome whose duration is not under test. It is generous enough for a busy machine. */
-static final Duration LIMIT = Duration.ofMinutes(3);
+    static final Duration LIMIT = Duration.ofMinutes(3);
 
-private final String namespace;
+    private final String namespace;
     private final Path directory;
     private final Process process;
     private final Thread shutdownHook;
@@ -102,9 +102,11 @@ private final String namespace;
     }
 
     /** Stops the daemon and keeps its data. */
-    void stop() { stop(LIMIT); }
+    void stop() {
+        stop(LIMIT);
+    }
 
-private void stop(Duration gracePeriod) {
+    private void stop(Duration gracePeriod) {
         Runtime.getRuntime().removeShutdownHook(shutdownHook);
         process.destroy();
         try {
@@ -119,8 +121,8 @@ private void stop(Duration gracePeriod) {
 
     @Override
     public void close() throws IOException {
-// The data is deleted next, so a slow shutdown need not finish.
-stop(Duration.ofSeconds(20));
+        // The data is deleted next, so a slow shutdown need not finish.
+        stop(Duration.ofSeconds(20));
         // Nothing needs unmounting, because the daemon's mount namespace ended with it.
         try (var files = Files.walk(directory)) {
             for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {

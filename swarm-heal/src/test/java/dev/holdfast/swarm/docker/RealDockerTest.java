@@ -481,12 +481,13 @@ class RealDockerTest {
     }
 
     private static void assertReadsLocalState(DockerServiceGateway services, String dbServiceId) {
-        await().atMost(DockerProcess.LIMIT).untilAsserted(() -> assertThat(services.listTaskContainers()
-                        .map(listed -> listed.stream()
-                                .filter(TaskContainer::hasAnonymousVolume)
-                                .toList())
-                        .describe())
-                .contains(dbServiceId));
+        await().atMost(DockerProcess.LIMIT)
+                .untilAsserted(() -> assertThat(services.listTaskContainers()
+                                .map(listed -> listed.stream()
+                                        .filter(TaskContainer::hasAnonymousVolume)
+                                        .toList())
+                                .describe())
+                        .contains(dbServiceId));
         assertThat(services.listStandaloneContainers().describe()).contains("lone");
         assertThat(services.inspectDaemon().describe()).containsPattern("runId=Optional.[0-9a-f]{64}");
         assertThat(services.checkStandaloneContainers()).isEmpty();
@@ -647,15 +648,11 @@ class RealDockerTest {
 
     private static SwarmSnapshot awaitState(DockerProcess daemon, DockerSwarmGateway gateway, SwarmState state) {
         AtomicReference<SwarmSnapshot> snapshot = new AtomicReference<>();
-        await().atMost(DockerProcess.LIMIT)
-                .pollInterval(Duration.ofMillis(200))
-                .untilAsserted(() -> {
-                    assertThat(daemon.isAlive()).as(daemon.log()).isTrue();
-                    snapshot.set(SwarmClassifier.classify(gateway.observe(), System.nanoTime()));
-                    assertThat(snapshot.get().state())
-                            .as(snapshot.get().detail())
-                            .isEqualTo(state);
-                });
+        await().atMost(DockerProcess.LIMIT).pollInterval(Duration.ofMillis(200)).untilAsserted(() -> {
+            assertThat(daemon.isAlive()).as(daemon.log()).isTrue();
+            snapshot.set(SwarmClassifier.classify(gateway.observe(), System.nanoTime()));
+            assertThat(snapshot.get().state()).as(snapshot.get().detail()).isEqualTo(state);
+        });
         return snapshot.get();
     }
 }

@@ -190,14 +190,12 @@ class RejoinRealDockerTest {
     }
 
     private static void awaitPoll(DockerCluster cluster, int number, Predicate<SwarmSnapshot> condition) {
-        await().atMost(DockerProcess.LIMIT)
-                .pollInterval(Duration.ofMillis(500))
-                .untilAsserted(() -> {
-                    SwarmSnapshot snapshot = cluster.poll(number);
-                    assertThat(condition.test(snapshot))
-                            .as("%s %s", snapshot, cluster.daemon(number).log())
-                            .isTrue();
-                });
+        await().atMost(DockerProcess.LIMIT).pollInterval(Duration.ofMillis(500)).untilAsserted(() -> {
+            SwarmSnapshot snapshot = cluster.poll(number);
+            assertThat(condition.test(snapshot))
+                    .as("%s %s", snapshot, cluster.daemon(number).log())
+                    .isTrue();
+        });
     }
 
     private static long countReachableManagers(SwarmSnapshot snapshot) {
