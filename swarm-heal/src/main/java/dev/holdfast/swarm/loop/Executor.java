@@ -37,7 +37,7 @@ import org.slf4j.event.Level;
 
 /**
  * Executes the operations that the rules propose and the {@link Gate}, the safety checks common to all
- * rules, has admitted. Apart from the {@link DataWatchdog}, this is the only code that changes Docker. The
+ * rules, has admitted. Apart from the {@link DataWatchdog}, this is the only code that makes repairs. The
  * executor has no state of its own. The {@link Reconciler} calls it on a background thread, for one operation at
  * a time. An interrupt means that the agent is stopping.
  *
