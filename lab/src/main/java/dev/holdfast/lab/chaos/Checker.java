@@ -50,6 +50,12 @@ final class Checker {
     /** How long the cluster must stay healthy. This is enough for Swarm to mark an unresponsive node Down. */
     private static final Duration STABLE = Duration.ofSeconds(30);
 
+    /**
+     * How long a temporary pin may outlast all other faults. Holdfast keeps it for five minutes on a node that a
+     * recovery has paused, and then needs two listings of the services to remove it.
+     */
+    private static final Duration PIN_LIMIT = Duration.ofMinutes(6);
+
     /** How long Holdfast may need to notice a new fault. Until then, it may still resolve an earlier alert. */
     private static final Duration DETECTION = Duration.ofSeconds(30);
 
@@ -111,8 +117,8 @@ final class Checker {
         Instant lastStep = episode.lastStep();
         Instant lastFaulty = lastStep;
         List<Violation> seen = List.of();
-        // Poll until the cluster has been healthy for a while and the writes can be read back. Give up if it is still
-        // faulty when the recovery limit has passed.
+        // Poll until the cluster has been healthy for a while, the pins are gone and the writes can be read back. Give
+        // up if it is still faulty when the recovery limit has passed.
         do {
             holdsFor("time to pass", PERIOD, () -> true);
             List<Violation> current = findFaults();
@@ -121,9 +127,9 @@ final class Checker {
                         "faults: " + current.stream().map(Violation::describe).toList());
             }
             seen = current;
-            lastFaulty = seen.isEmpty() ? lastFaulty : Instant.now();
+            lastFaulty = seen.stream().allMatch(Violation.TemporaryPin.class::isInstance) ? lastFaulty : Instant.now();
         } while (lastFaulty.isBefore(lastStep.plus(RECOVERY_LIMIT))
-                && !(hasPassed(STABLE, lastFaulty) && mayReadBack()));
+                && !(hasPassed(seen.isEmpty() ? STABLE : PIN_LIMIT, lastFaulty) && mayReadBack()));
         if (!seen.isEmpty() && !mayReadBack()) {
             holdsFor("time to pass", READ_BACK_DELAY, () -> true);
         }
@@ -363,7 +369,7 @@ final class Checker {
             }
             String marks = service.at("/Spec/Labels") + " " + service.at("/Spec/TaskTemplate/Placement");
             if (marks.contains("holdfast")) {
-                faults.add(new Other(name + " has " + marks));
+                faults.add(new Violation.TemporaryPin(name, marks));
             }
         }
         return List.copyOf(faults);
