@@ -20,6 +20,7 @@ import dev.holdfast.lab.shop.FailoverTool;
 import dev.holdfast.lab.shop.Orders;
 import dev.holdfast.lab.shop.Shop;
 import dev.holdfast.lab.shop.Store;
+import dev.holdfast.swarm.core.world.actions.Outcomes;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -51,8 +52,8 @@ final class Checker {
     private static final Duration STABLE = Duration.ofSeconds(30);
 
     /**
-     * How long a temporary pin may outlast all other faults. Holdfast keeps it for five minutes on a node that a
-     * recovery has paused, and then needs two listings of the services to remove it.
+     * How long a temporary pin may outlast all other faults after a forced recovery. Holdfast keeps it for five minutes
+     * on a node that it has paused, and then needs two listings of the services to remove it.
      */
     private static final Duration PIN_LIMIT = Duration.ofMinutes(6);
 
@@ -104,6 +105,7 @@ final class Checker {
 
     void awaitHealthy() {
         waitFor("the faults", RECOVERY_LIMIT).until(this::findFaults, equalTo(List.of()));
+        waitFor("the temporary pins", RECOVERY_LIMIT).until(this::findPins, equalTo(List.of()));
     }
 
     /**
@@ -117,8 +119,8 @@ final class Checker {
         Instant lastStep = episode.lastStep();
         Instant lastFaulty = lastStep;
         List<Violation> seen = List.of();
-        // Poll until the cluster has been healthy for a while, the pins are gone and the writes can be read back. Give
-        // up if it is still faulty when the recovery limit has passed.
+        // Poll until the cluster has been healthy for a while and the writes can be read back. Give up if it is still
+        // faulty when the recovery limit has passed.
         do {
             holdsFor("time to pass", PERIOD, () -> true);
             List<Violation> current = findFaults();
@@ -127,13 +129,14 @@ final class Checker {
                         "faults: " + current.stream().map(Violation::describe).toList());
             }
             seen = current;
-            lastFaulty = seen.stream().allMatch(Violation.TemporaryPin.class::isInstance) ? lastFaulty : Instant.now();
+            lastFaulty = seen.isEmpty() ? lastFaulty : Instant.now();
         } while (lastFaulty.isBefore(lastStep.plus(RECOVERY_LIMIT))
-                && !(hasPassed(seen.isEmpty() ? STABLE : PIN_LIMIT, lastFaulty) && mayReadBack()));
-        if (!seen.isEmpty() && !mayReadBack()) {
+                && !(hasPassed(STABLE, lastFaulty) && mayReadBack()));
+        List<Violation> faults = new ArrayList<>(seen);
+        faults.addAll(awaitUnpinned(hasForcedRecently() ? lastFaulty.plus(PIN_LIMIT) : lastStep.plus(RECOVERY_LIMIT)));
+        if (!mayReadBack()) {
             holdsFor("time to pass", READ_BACK_DELAY, () -> true);
         }
-        List<Violation> faults = new ArrayList<>(seen);
         episode.failures().forEach(failure -> faults.add(new Other(failure)));
         if ((awaitResolutions || !findUnlockedOverlaps().isEmpty())
                 && seen.isEmpty()
@@ -147,6 +150,59 @@ final class Checker {
         orders.forEach((store, written) -> outages.put(store, written.outageSince(cluster.client, begun)));
         return new Report(
                 Stream.concat(findHarm().stream(), faults.stream()).toList(), lastStep.until(lastFaulty), outages);
+    }
+
+    /** Returns whether a forced recovery, possibly that of an earlier episode, can still affect the pins. */
+    private boolean hasForcedRecently() {
+        return cluster.operationsSince(Instant.now().minus(Outcomes.MAX_AGE), ChaosCluster.MANAGERS).stream()
+                .anyMatch(operation -> operation.action().equals("force"));
+    }
+
+    /** Waits until no service has a label or a constraint of Holdfast's. On timeout, describes those that remain. */
+    private List<Violation> awaitUnpinned(Instant deadline) {
+        while (true) {
+            List<Violation> pins = findPins();
+            if (pins.isEmpty()) {
+                // If removing a pin moves a service, the new task needs time to start.
+                holdsFor("time to pass", STABLE, () -> true);
+                return pins;
+            }
+            if (Instant.now().isAfter(deadline)) {
+                return pins;
+            }
+            holdsFor("time to pass", PERIOD, () -> true);
+        }
+    }
+
+    private List<Violation> findPins() {
+        List<JsonNode> listings = readFromLeaders("/services");
+        if (listings.isEmpty()) {
+            return List.of(new Other("the Swarm's services cannot be read"));
+        }
+        return listings.stream()
+                .flatMap(JsonNode::valueStream)
+                .filter(service -> marksOf(service).contains("holdfast"))
+                .<Violation>map(service -> new Other(service.at("/Spec/Name").asText() + " has " + marksOf(service)))
+                .toList();
+    }
+
+    private static String marksOf(JsonNode service) {
+        return service.at("/Spec/Labels") + " " + service.at("/Spec/TaskTemplate/Placement");
+    }
+
+    /** Waits until every leader has returned the list at this path. Returns no lists if that does not happen. */
+    private List<JsonNode> readFromLeaders(String path) {
+        try {
+            return waitFor(path + " from every leader")
+                    .until(
+                            () -> cluster.managers().stream()
+                                    .filter(Swarm::leads)
+                                    .map(leader -> leader.get(path))
+                                    .toList(),
+                            lists -> !lists.isEmpty() && lists.stream().allMatch(JsonNode::isArray));
+        } catch (ConditionTimeoutException e) {
+            return List.of();
+        }
     }
 
     /** Waits until only the {@link Leftovers} have open critical alerts. On timeout, describes the differences. */
@@ -256,26 +312,15 @@ final class Checker {
 
     /** Returns the changes that no leader has. If no leader lists its configs, that is a violation of its own. */
     private List<Violation> findDiscardedChanges() {
-        if (cluster.changes.isEmpty()) {
-            return List.of();
-        }
-        try {
-            List<JsonNode> listings = waitFor("the configs of every leader")
-                    .until(
-                            () -> cluster.managers().stream()
-                                    .filter(Swarm::leads)
-                                    .map(leader -> leader.get("/configs"))
-                                    .toList(),
-                            all -> !all.isEmpty() && all.stream().allMatch(JsonNode::isArray));
-            return cluster.changes.stream()
-                    .filter(change -> listings.stream()
-                            .noneMatch(
-                                    configs -> configs.findValuesAsText("Name").contains(change.name())))
-                    .<Violation>map(Violation.DiscardedChange::new)
-                    .toList();
-        } catch (ConditionTimeoutException e) {
+        List<JsonNode> listings = readFromLeaders("/configs");
+        if (listings.isEmpty()) {
             return List.of(new Other("the Swarm's changes cannot be read back"));
         }
+        return cluster.changes.stream()
+                .filter(change -> listings.stream()
+                        .noneMatch(configs -> configs.findValuesAsText("Name").contains(change.name())))
+                .<Violation>map(Violation.DiscardedChange::new)
+                .toList();
     }
 
     /** Returns everything that is currently wrong with the Swarm, the VIP or the services that clients use. */
@@ -327,7 +372,7 @@ final class Checker {
         return failing;
     }
 
-    /** Describes unhealthy nodes and services, and any labels or constraints that Holdfast has left behind. */
+    /** Describes unhealthy nodes and services, and any node labels that Holdfast has left behind. */
     List<Violation> findSwarmFaults() {
         List<Engine> managers = cluster.managers();
         List<Engine> leaders = managers.stream().filter(Swarm::leads).toList();
@@ -366,10 +411,6 @@ final class Checker {
             int expected = ChaosCluster.TASKS.getOrDefault(name, 0);
             if (running != expected && Leftovers.hasFixedTaskCount(name)) {
                 faults.add(new Violation.TaskCount(name, running, expected));
-            }
-            String marks = service.at("/Spec/Labels") + " " + service.at("/Spec/TaskTemplate/Placement");
-            if (marks.contains("holdfast")) {
-                faults.add(new Violation.TemporaryPin(name, marks));
             }
         }
         return List.copyOf(faults);

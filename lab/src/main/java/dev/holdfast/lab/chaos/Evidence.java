@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * The facts by which a {@link KnownFault} is recognized, from the whole life of the cluster.
@@ -101,9 +102,7 @@ record Evidence(
 
     /** Returns whether an agent on the host's side of any partition had pinned the service, and not unpinned it. */
     boolean wasPinned(String service, String host, Instant at) {
-        return operations.entrySet().stream()
-                .flatMap(journal -> journal.getValue().stream()
-                        .filter(operation -> !wereSeparated(journal.getKey(), host, operation.begun(), at)))
+        return operationsOnSideOf(host, at)
                 .filter(operation -> operation.begun().isBefore(at)
                         && (operation.did("pin", service) || operation.did("unpin", service)))
                 .max(Comparator.comparing(JournalEntry::begun))
@@ -111,11 +110,18 @@ record Evidence(
                 .isPresent();
     }
 
-    /** Returns whether an agent pinned the service in this interval. */
-    boolean addedPin(String service, Instant from, Instant to) {
-        return operations.values().stream()
-                .flatMap(List::stream)
-                .anyMatch(operation -> operation.did("pin", service) && operation.ranBetween(from, to));
+    /** Returns the first pin of the service after this time, on the host's side of any partition. */
+    Optional<JournalEntry> findNextPin(String service, String host, Instant after) {
+        return operationsOnSideOf(host, after)
+                .filter(operation -> operation.begun().isAfter(after) && operation.did("pin", service))
+                .min(Comparator.comparing(JournalEntry::begun));
+    }
+
+    /** Leaves out the operations that a partition kept from the host, from their beginning until the given time. */
+    private Stream<JournalEntry> operationsOnSideOf(String host, Instant at) {
+        return operations.entrySet().stream()
+                .flatMap(journal -> journal.getValue().stream()
+                        .filter(operation -> !wereSeparated(journal.getKey(), host, operation.begun(), at)));
     }
 
     /** Returns whether one of these verbs was performed on the host in this interval. */

@@ -44,8 +44,8 @@ enum KnownFault {
     /** An absence, a deploy or an action of Holdfast counts as a possible cause for this long. */
     private static final Duration JUST_BEFORE = Duration.ofMinutes(1);
 
-    /** The majority's last report is this old at most, and it keeps its leader for no longer after a quarantine. */
-    private static final Duration MERGE_WINDOW = Duration.ofSeconds(10);
+    /** Two events only count as a race if they are at most this far apart. */
+    private static final Duration RACE_WINDOW = Duration.ofSeconds(10);
 
     private static final Set<Verb> CRASHES = Set.of(Verb.OFF, Verb.KILL_DOCKER);
 
@@ -97,14 +97,17 @@ enum KnownFault {
         return evidence.deploysBetween(start.at().minus(JUST_BEFORE), start.at()).stream()
                 .filter(deploy -> evidence.wasAway(ChaosCluster.homeOf(start.store()), deploy, deploy)
                         || evidence.wasAway(start.host(), deploy, deploy))
-                .anyMatch(deploy -> evidence.wasPinned(service, start.host(), deploy)
-                        && evidence.addedPin(service, deploy, deploy.plus(JUST_BEFORE)));
+                .filter(deploy -> evidence.wasPinned(service, start.host(), deploy))
+                .flatMap(deploy -> evidence.findNextPin(service, start.host(), deploy).stream())
+                .anyMatch(restored -> restored.ranBetween(
+                        start.at().minus(RACE_WINDOW), start.at().plus(RACE_WINDOW)));
     }
 
     private static boolean followsComparison(Change change, Evidence evidence) {
         return evidence.quarantineEnds().stream()
-                .filter(end -> end.at().until(change.at()).abs().compareTo(MERGE_WINDOW) <= 0)
-                .anyMatch(end -> evidence.wereReunited(end.host(), change.host(), end.at()));
+                .filter(end -> end.at().until(change.at()).abs().compareTo(RACE_WINDOW) <= 0)
+                .anyMatch(end -> Stream.of(end.at(), change.at())
+                        .allMatch(at -> evidence.wereReunited(end.host(), change.host(), at)));
     }
 
     private static boolean isDockersOwn(Overlap overlap, Evidence evidence) {

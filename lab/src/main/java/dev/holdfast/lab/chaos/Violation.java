@@ -112,14 +112,6 @@ sealed interface Violation {
         }
     }
 
-    /** A service still has a label or a constraint of Holdfast's. */
-    record TemporaryPin(String service, String marks) implements Violation {
-        @Override
-        public String describe() {
-            return service + " has " + marks;
-        }
-    }
-
     /** A critical alert was not resolved in time. */
     record OpenAlert(String key) implements Violation {
         @Override

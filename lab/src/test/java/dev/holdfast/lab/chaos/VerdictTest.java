@@ -99,15 +99,18 @@ class VerdictTest {
                         known),
                 row("a pin that was removed", lostPin().step(10, "off h4").operation(50, "h1", UNPIN), FAILED),
                 row("no outage", lostPin(), FAILED),
+                row("a start long after the restoration", pinnedAndDeployed(70).operation(71, "h2", PIN), FAILED),
+                row("a late restoration", pinnedAndDeployed(95).operation(120, "h2", PIN), FAILED),
+                row(
+                        "a restoration on the other side",
+                        pinnedAndDeployed(95).step(12, "partition h2").operation(101, "h1", PIN),
+                        FAILED),
                 row("a deploy before the outage", lostPin().step(97, "off h4"), FAILED),
                 row("a lost write", lostPin().step(10, "off h4").with(new LostWrites(REDIS, 1)), FAILED),
                 row("no deploy", emptyRedis().operation(15, "h2", PIN).operation(101, "h2", PIN), FAILED),
                 row("no pin before", emptyRedis().step(95, "deploy").operation(101, "h2", PIN), FAILED),
-                row("no pin afterward", emptyRedis().operation(15, "h2", PIN).step(95, "deploy"), FAILED),
-                row(
-                        "a deploy long before",
-                        emptyRedis().operation(15, "h2", PIN).step(30, "deploy").operation(31, "h2", PIN),
-                        FAILED));
+                row("no pin afterward", pinnedAndDeployed(95), FAILED),
+                row("a deploy long before", pinnedAndDeployed(30).operation(101, "h2", PIN), FAILED));
     }
 
     static Stream<Arguments> discardedChanges() {
@@ -116,6 +119,7 @@ class VerdictTest {
                 row("just after the quarantine", discarded(104, "h2").quarantineEnd(100, "h1"), known),
                 row("after the last report", discarded(98, "h2").quarantineEnd(100, "h1"), known),
                 row("during the partition", discarded(60, "h2").quarantineEnd(100, "h1"), FAILED),
+                row("just before the partition ends", discarded(93, "h2").quarantineEnd(100, "h1"), FAILED),
                 row("long after the quarantine", discarded(115, "h2").quarantineEnd(100, "h1"), FAILED),
                 row("on the forced side", discarded(104, "h1").quarantineEnd(100, "h1"), FAILED),
                 row(
@@ -193,6 +197,10 @@ class VerdictTest {
 
     private static Case emptyRedis() {
         return new Case().step(10, "off h4").with(new StartWithoutData(REDIS, "h2", at(100)));
+    }
+
+    private static Case pinnedAndDeployed(int second) {
+        return emptyRedis().operation(15, "h2", PIN).step(second, "deploy");
     }
 
     /** A deploy removes the pin of Redis, which starts on h2 before the pin is back. */
