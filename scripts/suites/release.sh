@@ -32,8 +32,8 @@ soak_release() {
   build_earlier_release 1.0.0-rc.1 116c3327 >>"$log" 2>&1
   build_earlier_release 0.9.0 5b6422dee >>"$log" 2>&1
   remove_reports
-  soak_maven test -pl lab -am -Dgroups=release -Dholdfast.tests.left-out=fuzz -Dholdfast.engine.root="$engine_root" \
-    >>"$log" 2>&1 || status=$?
+  soak_maven test -pl lab -am -Dgroups=release "$soak_parallelism" -Dholdfast.tests.left-out=fuzz \
+    -Dholdfast.engine.root="$engine_root" >>"$log" 2>&1 || status=$?
   [[ $(count_tests) != 0\ passed* ]] || status=1
   soak_note $status "installations: $(count_tests)" "$log" "./dev soak release${1:+ --engine $1}"
 }

@@ -349,7 +349,8 @@ final class SwarmTrial {
 
     /** Returns how long a host that boots alone may take to recover the Swarm, counted from power-on. */
     Duration bootLimit() {
-        return BOOT_GRACE.plus(recoveryDelay()).plus(RAFT);
+        // A larger margin would hide an agent that waits for the grace period twice.
+        return BOOT_GRACE.multipliedBy(2).plus(recoveryDelay());
     }
 
     // ---- the Swarm

@@ -100,7 +100,7 @@ class WeekSoakTest {
     private AddressWatch web;
     private AddressWatch dns;
 
-    /** How long an agent was restarting in the current event. That depends on the CPU, so a benchmark measures it. */
+    /** How long an agent took to start in the current event. That depends on the CPU, so a benchmark measures it. */
     private Duration restartTime = Duration.ZERO;
 
     @Test
@@ -188,8 +188,8 @@ class WeekSoakTest {
 
     /** Restarts the agent, which is all that a package upgrade does to it. */
     private void restartAgent(Dockerd engine) {
-        Instant begun = Instant.now();
         machines.agent(engine).terminate();
+        Instant begun = Instant.now();
         machines.startTool(engine);
         restartTime = begun.until(Instant.now());
     }
@@ -245,9 +245,11 @@ class WeekSoakTest {
         System.out.printf(
                 "week: %-32s away from the proxy %5d ms, from DNS %5d ms; %d messages%n",
                 name, webAway.toMillis(), dnsAway.toMillis(), messages.size() - earlierMessages);
-        Duration limit = MAX_TIME_AWAY.plus(restartTime);
-        softly.assertThat(webAway).as("%s: away from the proxy", name).isLessThanOrEqualTo(limit);
-        softly.assertThat(dnsAway).as("%s: away from DNS", name).isLessThanOrEqualTo(limit);
+        // The proxy runs on only one host, which cannot own the VIP while its agent is starting.
+        softly.assertThat(webAway.minus(restartTime))
+                .as("%s: away from the proxy", name)
+                .isLessThanOrEqualTo(MAX_TIME_AWAY);
+        softly.assertThat(dnsAway).as("%s: away from DNS", name).isLessThanOrEqualTo(MAX_TIME_AWAY);
     }
 
     private void awaitHealthy() {
