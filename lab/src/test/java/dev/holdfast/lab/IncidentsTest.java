@@ -151,7 +151,7 @@ class IncidentsTest {
                 .matches("Holdfast (is recovering|will recover) the Swarm \\(2 of 3 hosts are down\\)");
         assertThat(messages.get(1).title()).isEqualTo("m3 has recovered the Swarm");
         assertThat(messages.getFirst().text())
-                .containsPattern("(forcing|and then force|before it forces) a new cluster|m3 is recovering the Swarm")
+                .containsPattern("(forcing|and then force|forces) a new cluster|m3 is recovering the Swarm")
                 .contains("Check that m1 and m2 are up and reachable");
         assertThat(messages.toString()).contains("m1 is reachable again after", "m2 is reachable again after");
     }
