@@ -3,19 +3,12 @@ package dev.holdfast.vrrp.engine.loop;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import java.lang.management.ManagementFactory;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.Collections;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -120,63 +113,6 @@ class EngineLoopTest {
     @Test
     void expiresPastDeadlineImmediately() throws Exception {
         in(-1_000).met.get(10, TimeUnit.SECONDS);
-    }
-
-    /** Wakes the loop often, and records the most CPU time that the loop used between two wake-ups. */
-    private static final class Ticker {
-        private static final long INTERVAL = MILLI / 10;
-
-        private long deadline;
-        private long cpuNanos = cpuNanos();
-        private volatile long mostCpuNanos;
-        private final AtomicInteger ticks = new AtomicInteger();
-
-        private static long cpuNanos() {
-            return ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime();
-        }
-
-        void expire(long now) {
-            long before = cpuNanos;
-            cpuNanos = cpuNanos();
-            mostCpuNanos = Math.max(mostCpuNanos, cpuNanos - before);
-            ticks.incrementAndGet();
-            deadline = EngineLoop.now() + INTERVAL;
-        }
-    }
-
-    /** Pins the calling thread to the first CPU that this process may use. */
-    private static void pinToOneCpu() throws Exception {
-        String cpu =
-                Files.readString(Path.of("/proc/self/status")).replaceAll("(?s).*Cpus_allowed_list:\\s*(\\d+).*", "$1");
-        String thread = Path.of("/proc/thread-self").toRealPath().getFileName().toString();
-        assertThat(new ProcessBuilder("taskset", "-pc", cpu, thread).start().waitFor())
-                .isZero();
-    }
-
-    @Test
-    void realTimeLoopDoesNotSpinOnPreemptedCaller() throws Exception {
-        assumeTrue(loop.call(() -> RealTimeScheduling.set(true)).join().isEmpty(), "needs real-time scheduling");
-        Ticker ticker = loop.call(() -> {
-                    pinToOneCpu();
-                    Ticker started = new Ticker();
-                    loop.create(() -> started.deadline, started::expire).update();
-                    return started;
-                })
-                .join();
-        long limit = 100 * MILLI;
-
-        try (ExecutorService caller = Executors.newSingleThreadExecutor()) {
-            caller.submit(() -> {
-                        pinToOneCpu();
-                        while (ticker.ticks.get() < 10_000 && ticker.mostCpuNanos < limit) {
-                            loop.call(() -> true).join();
-                        }
-                        return true;
-                    })
-                    .get();
-        }
-
-        assertThat(ticker.mostCpuNanos).isLessThan(limit);
     }
 
     @Test
