@@ -26,7 +26,7 @@ public sealed interface JoinAccess {
     int MAX_MANAGERS = 9;
 
     /** The host may join: the saved token is still valid, and the managers have presented valid certificates. */
-    record Granted(Secret token, List<Endpoint> managers) implements JoinAccess {}
+    record Granted(boolean asManager, Secret token, List<Endpoint> managers) implements JoinAccess {}
 
     /** The host cannot join now, for the reason given by the plan. */
     record Denied(Plan plan) implements JoinAccess {}
@@ -50,20 +50,25 @@ public sealed interface JoinAccess {
         };
     }
 
-    /** Asks the agents in turn until one grants access. If none does, returns the first denial. */
+    /**
+     * Asks the agents in turn until one grants the node's former role. An agent that was not running when the node was
+     * demoted for its rejoin takes that for an operator's decision, so a lesser role counts only if no agent knows
+     * better. Without any grant, returns the first denial.
+     */
     static JoinAccess request(HealEnvironment environment, OwnNode formerNode, List<String> agents) {
-        List<JoinAccess> denials = new ArrayList<>();
+        List<JoinAccess> replies = new ArrayList<>();
         for (String agent : agents) {
             JoinAccess access = requestFrom(environment, formerNode, agent);
-            if (access instanceof Granted) {
+            if (access instanceof Granted granted && granted.asManager() == formerNode.manager()) {
                 return access;
             }
-            denials.add(access);
+            replies.add(access);
         }
-        if (denials.isEmpty()) {
-            return denied(Reason.REJOIN_REJECTED, "no other agent sees a leader of this cluster");
-        }
-        return denials.getFirst();
+        return replies.stream()
+                .filter(Granted.class::isInstance)
+                .findFirst()
+                .or(() -> replies.stream().findFirst())
+                .orElseGet(() -> denied(Reason.REJOIN_REJECTED, "no other agent sees a leader of this cluster"));
     }
 
     private static JoinAccess requestFrom(HealEnvironment environment, OwnNode formerNode, String agent) {
@@ -85,8 +90,9 @@ public sealed interface JoinAccess {
             return denied(Reason.JOIN_TOKEN_ROTATED, "reported by " + agent);
         }
         // Use the manager token only if this node was a manager before, so that a peer cannot promote it.
-        Secret token = tokens.forRole(admitted.asManager() && formerNode.manager());
-        return verifyManagers(environment, formerNode, ca.get(), agent, new Granted(token, admitted.managers()));
+        boolean asManager = admitted.asManager() && formerNode.manager();
+        Granted offer = new Granted(asManager, tokens.forRole(asManager), admitted.managers());
+        return verifyManagers(environment, formerNode, ca.get(), agent, offer);
     }
 
     private static JoinAccess toDenial(HealEnvironment environment, String agent, PeerReply reply) {
@@ -119,7 +125,7 @@ public sealed interface JoinAccess {
         if (verified.isEmpty()) {
             return denied(Reason.CA_MISMATCH, "reported by " + agent);
         }
-        return new Granted(offer.token(), verified);
+        return new Granted(offer.asManager(), offer.token(), verified);
     }
 
     private static List<Endpoint> filterInParallel(

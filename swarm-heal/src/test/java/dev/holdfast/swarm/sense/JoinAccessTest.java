@@ -212,8 +212,17 @@ class JoinAccessTest {
                     .isInstanceOf(JoinAccess.Denied.class);
             assertThat(JoinAccess.request(
                             environment(scriptedReply, "ours"), FORMER_NODE, List.of(SCRIPTED_AGENT, ADMITTING_AGENT)))
-                    .isEqualTo(new JoinAccess.Granted(TOKENS.manager(), MANAGERS));
+                    .isEqualTo(new JoinAccess.Granted(/* asManager= */ true, TOKENS.manager(), MANAGERS));
         }
+    }
+
+    @Test
+    void joinsAsManagerIfAnyAgentKnowsWhyItWasDemoted() {
+        HealEnvironment environment =
+                environment(TOKENS.createAdmission("m1", /* asManager= */ false, MANAGERS), "ours");
+
+        assertThat(JoinAccess.request(environment, FORMER_NODE, List.of(SCRIPTED_AGENT, ADMITTING_AGENT)))
+                .isEqualTo(new JoinAccess.Granted(/* asManager= */ true, TOKENS.manager(), MANAGERS));
     }
 
     @Test
