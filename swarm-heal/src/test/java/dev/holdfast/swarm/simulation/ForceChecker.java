@@ -92,6 +92,9 @@ final class ForceChecker {
 
     private final Map<SimulatedHost, Evidence> evidenceByHost = new HashMap<>();
 
+    /** The hosts without a leader whose state the operator has chosen. Each may force once, despite the other side. */
+    private final Set<SimulatedHost> orderedToForce = new HashSet<>();
+
     ForceChecker(Simulation simulation, int patienceSeconds) {
         this.simulation = simulation;
         this.scenario = simulation.scenario;
@@ -118,6 +121,13 @@ final class ForceChecker {
         for (Evidence evidence : evidenceByHost.values()) {
             evidence.hostReachable.get(forced).reset();
             evidence.witnessMissing.reset();
+        }
+    }
+
+    void onChoice(SimulatedHost kept) {
+        orderedToForce.clear();
+        if (!kept.docker.hasLeader()) {
+            orderedToForce.add(kept);
         }
     }
 
@@ -189,6 +199,9 @@ final class ForceChecker {
 
     /** Checks a forced recovery that the host's agent is starting now. */
     void onAgentForce(SimulatedHost host) {
+        if (orderedToForce.remove(host)) {
+            return;
+        }
         if (scenario.has(Scenario.Trait.MANUAL_POLICY) && !host.hasHealRequest) {
             simulation.reportViolation(
                     Violation.Kind.FORCED_WITHOUT_REQUEST, host + " was forced under the policy manual");

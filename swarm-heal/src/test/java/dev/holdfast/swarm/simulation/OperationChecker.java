@@ -221,7 +221,7 @@ final class OperationChecker {
         return switch (change) {
             // After a forced recovery, Docker evicts the old managers from Raft, and normally promotes them again by
             // itself.
-            case LEAVE -> !docker.stuckOutsideRaft && now - docker.evictedAt < MANAGER_RETURN_TIME;
+            case LEAVE -> !docker.stuckOutsideRaft && awaitsPromotion(docker);
             // A restart that interrupts the promotion leaves a Raft member that never votes.
             case RESTART -> awaitsPromotion(docker) || isRestartPointless(docker);
             case ABORT_JOIN -> hasJustJoined(docker.host);

@@ -136,6 +136,7 @@ final class SimulatedOperator {
                 String kept =
                         sides.get().get(simulation.random.nextInt(sides.get().size()));
                 simulation.changeChecker.onChoice(host, simulation.hostNamed(kept));
+                simulation.forceChecker.onChoice(simulation.hostNamed(kept));
                 simulation.recordActivity();
                 AgentUnderTest agent = host.process.agent;
                 host.process.start(() -> agent.keep(kept));

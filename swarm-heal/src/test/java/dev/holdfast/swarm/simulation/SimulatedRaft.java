@@ -325,7 +325,8 @@ final class SimulatedRaft {
         if (now >= docker.forwardsUntil.getAsLong()) {
             docker.replica = null;
             docker.evictedAt = now;
-            if (docker.findNodeIn(docker.branch).stream().allMatch(RaftStore.Node::isDown)) {
+            boolean isDown = docker.findNodeIn(docker.branch).stream().allMatch(RaftStore.Node::isDown);
+            if (isDown || docker.branch.leader == null) {
                 docker.forwardsUntil = OptionalLong.empty();
             }
         }
@@ -334,13 +335,15 @@ final class SimulatedRaft {
 
     /**
      * Returns a branch that descends from the daemon's branch, if the daemon can send a Raft message to a member of that
-     * branch which it still counts as a member of its own. That member replies that the daemon has been removed.
+     * branch which it still counts as a member of its own. That member replies that the daemon has been removed, unless
+     * the daemon has joined after the fork, and is thus unknown there ({@code ProcessRaftMessage} in SwarmKit).
      */
     private Optional<RaftBranch> findReachableFork(SimulatedDocker docker) {
         for (SimulatedDocker other : simulation.daemons) {
             if (other.hasLeader()
                     && other.forwardsUntil.isEmpty()
                     && other.branch.descendsFrom(docker.branch)
+                    && docker.findNodeIn(other.branch).isPresent()
                     && docker.host.reachesSwarmPortOf(other.host)
                     && docker.replica.nodes().stream().anyMatch(node -> node.member() && node.host() == other.host)) {
                 return Optional.of(other.branch);
