@@ -31,7 +31,7 @@ record Clearance(Fork fork, Evidence evidence, Map<Endpoint, PortWatch> ports, S
         }
         // A survivor cannot know whether the forced recovery took place, so it must not tell others to end the block.
         boolean isAbandoned =
-                !isForcer && copies().findAny().isEmpty() && ((hasRival && isUnforced()) || hasLostForcedCluster());
+                !isForcer && ((copies().findAny().isEmpty() && hasRival && isUnforced()) || hasLostForcedCluster());
         boolean isFinished = (next.released() || next.blocked().isEmpty())
                 && next.outstanding().stream().allMatch(manager -> manager.status() == Status.REMOVED);
         return isAbandoned || isFinished ? Optional.empty() : Optional.of(next);
@@ -52,12 +52,16 @@ record Clearance(Fork fork, Evidence evidence, Map<Endpoint, PortWatch> ports, S
                                         .isPresent()));
     }
 
-    /** Returns whether the forcer has left the Swarm before this node could follow it into the forced cluster. */
+    /** Returns whether the forced cluster's managers have left the Swarm before this node could become one of them. */
     private boolean hasLostForcedCluster() {
         Stream<Endpoint> forcer = evidence.own().members().stream()
                 .filter(member -> member.id().equals(fork.forcerId()))
                 .flatMap(member -> member.endpoint().stream());
+        // Other survivors may be stranded too, so their copies do not show that the forced cluster still exists.
         return evidence.own().hasDiscardedState()
+                && evidence.others().stream()
+                        .filter(report -> report.findFork(fork.id()).isPresent())
+                        .allMatch(ManagerReport::hasDiscardedState)
                 && forcer.anyMatch(endpoint -> evidence.others().stream()
                         .anyMatch(report -> report.isFromHostAt(endpoint) && !report.isFrom(fork.forcerId())));
     }

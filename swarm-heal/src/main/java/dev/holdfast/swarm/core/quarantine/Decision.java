@@ -33,6 +33,8 @@ public record Decision(
     static Decision toYield(ManagerReport own, ManagerReport rival, long ownDigest) {
         Set<String> winners = new HashSet<>(rival.memberIds());
         winners.removeAll(own.memberIds());
+        // The rival still lists the survivors that Docker is merging into this side.
+        own.forks().forEach(fork -> winners.removeAll(fork.admittedIds()));
         return new Decision(
                 own.nodeId().orElseThrow(),
                 0,
@@ -57,7 +59,8 @@ public record Decision(
                 .filter(report ->
                         !report.hasDiscardedState() && !report.members().isEmpty())
                 .filter(report -> report.memberIds().stream().noneMatch(winners::contains))
-                .flatMap(report -> report.memberIds().stream())
+                .flatMap(report -> Stream.concat(report.memberIds().stream(), formerIds(report, kept)))
+                .filter(id -> !winners.contains(id))
                 .collect(Collectors.toSet());
         long latest = all.stream()
                 .flatMap(report -> report.decision().stream())
@@ -76,6 +79,13 @@ public record Decision(
                 Optional.empty(),
                 forks,
                 kept.side().isEmpty());
+    }
+
+    /** Returns the IDs under which the kept side still lists a host that has since joined the other side. */
+    private static Stream<String> formerIds(ManagerReport leaver, ManagerReport kept) {
+        return kept.members().stream()
+                .filter(member -> member.endpoint().filter(leaver::isFromHostAt).isPresent())
+                .map(Manager::id);
     }
 
     public boolean isByOperator() {

@@ -6,6 +6,8 @@ import dev.holdfast.swarm.core.cluster.SwarmContents;
 import dev.holdfast.swarm.core.quarantine.OldManager.Status;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * The record of one forced recovery, which splits the Raft state into a forced and an old copy. The record outlives the
@@ -55,6 +57,14 @@ public record Fork(
 
     public List<OldManager> outstanding() {
         return managers.stream().filter(OldManager::isOutstanding).toList();
+    }
+
+    /** Returns the old managers that have been let in, but are not members of the forced cluster yet. */
+    public Set<String> admittedIds() {
+        return managers.stream()
+                .filter(manager -> manager.status() == Status.ADMITTED)
+                .map(OldManager::id)
+                .collect(Collectors.toSet());
     }
 
     /** Returns whether the old cluster cannot have committed a change that the forced one lacks. */

@@ -173,6 +173,10 @@ public final class QuarantineMachine {
     }
 
     private boolean belongsTo(Fork fork, ManagerReport holder, Quarantine quarantine) {
+        // A survivor that Docker has not finished merging may hold the fork of a cluster that no longer exists.
+        if (holder.hasDiscardedState() || !holder.isFromAnyOf(holder.memberIds())) {
+            return false;
+        }
         if (quarantine.isYielding()) {
             return quarantine.nodeId().isEmpty()
                     && holder.side().isPresent()

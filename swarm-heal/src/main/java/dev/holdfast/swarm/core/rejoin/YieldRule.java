@@ -29,6 +29,9 @@ public final class YieldRule implements Rule {
 
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(3);
 
+    /** Docker was measured to need up to 57 s to make a survivor a manager of the forced cluster. */
+    private static final Duration MERGE_TIME = Duration.ofSeconds(90);
+
     /** Returns why this side may yield only if an operator says so. */
     public static Optional<String> findObstacle(World world) {
         if (!world.policy().repairsAutomatically()) {
@@ -77,6 +80,10 @@ public final class YieldRule implements Rule {
         if (!world.hasResults(pollRequests(world)) || !isUnchanged(decision, world)) {
             return new Plan.Wait(Reason.STALE_EVIDENCE, world.now());
         }
+        Optional<Plan> merge = awaitSurvivors(decision, world);
+        if (merge.isPresent()) {
+            return merge.get();
+        }
         List<String> unaware = findUnawareManagers(world);
         if (!unaware.isEmpty()) {
             return new Plan.Refuse(Reason.YIELD_NOT_RECORDED, String.join(", ", unaware));
@@ -100,6 +107,23 @@ public final class YieldRule implements Rule {
                 || world.successfulResult(new Query.ReadContents())
                         .map(SwarmContents::digest)
                         .equals(decision.leaversDigest());
+    }
+
+    /**
+     * Returns a wait while Docker is merging a survivor into this side. Once it is a member, a new decision names it as
+     * a leaver too. If it became one just as this node left, it would stay behind as a manager without a quorum.
+     */
+    private static Optional<Plan> awaitSurvivors(Decision decision, World world) {
+        boolean isMerging = world.quarantine().forks().stream()
+                .anyMatch(fork -> !fork.admittedIds().isEmpty());
+        return world.transientState()
+                .quarantine()
+                .state()
+                .decidedAt()
+                .map(decidedAt -> decidedAt.plus(MERGE_TIME))
+                .filter(until -> isMerging && !decision.isByOperator() && world.hasLeader())
+                .filter(world.now()::isBefore)
+                .map(until -> new Plan.Wait(Reason.YIELDING, "another manager is still joining this side", until));
     }
 
     /** Returns the managers on this side that could force a new cluster when it loses its quorum. */
