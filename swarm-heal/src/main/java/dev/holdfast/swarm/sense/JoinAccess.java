@@ -5,6 +5,7 @@ import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.OwnNode;
 import dev.holdfast.swarm.core.cluster.Secret;
 import dev.holdfast.swarm.core.peer.PeerReply;
+import dev.holdfast.swarm.core.peer.PeerRequest;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.time.Timestamp;
@@ -50,25 +51,38 @@ public sealed interface JoinAccess {
         };
     }
 
-    /**
-     * Asks the agents in turn until one grants the node's former role. An agent that was not running when the node was
-     * demoted for its rejoin takes that for an operator's decision, so a lesser role counts only if no agent knows
-     * better. Without any grant, returns the first denial.
-     */
+    /** Asks the agents in turn until one grants access. If none does, returns the first denial. */
     static JoinAccess request(HealEnvironment environment, OwnNode formerNode, List<String> agents) {
-        List<JoinAccess> replies = new ArrayList<>();
+        List<JoinAccess> denials = new ArrayList<>();
         for (String agent : agents) {
             JoinAccess access = requestFrom(environment, formerNode, agent);
-            if (access instanceof Granted granted && granted.asManager() == formerNode.manager()) {
-                return access;
+            if (access instanceof Granted granted) {
+                boolean isDemoted = formerNode.manager() && !granted.asManager();
+                return isDemoted
+                        ? requestAsManager(environment, formerNode, agents).orElse(access)
+                        : access;
             }
-            replies.add(access);
+            denials.add(access);
         }
-        return replies.stream()
-                .filter(Granted.class::isInstance)
+        if (denials.isEmpty()) {
+            return denied(Reason.REJOIN_REJECTED, "no other agent sees a leader of this cluster");
+        }
+        return denials.getFirst();
+    }
+
+    /**
+     * Asks an agent that knows that the node was demoted only for its rejoin, if there is one. An agent that was not
+     * running at the time takes the demotion for an operator's, and admits the host as a worker.
+     */
+    private static Optional<JoinAccess> requestAsManager(
+            HealEnvironment environment, OwnNode formerNode, List<String> agents) {
+        PeerRequest question = new PeerRequest.Standing(formerNode.id());
+        return agents.stream()
+                .filter(agent -> environment.peers().ask(agent, question, Sensors.PEER_TIMEOUT)
+                                instanceof PeerReply.Standing(Optional<String> _, PeerReply.NodeStatus status)
+                        && status.kind() == PeerReply.NodeStatus.Kind.MANAGER_NOT_IN_RAFT)
                 .findFirst()
-                .or(() -> replies.stream().findFirst())
-                .orElseGet(() -> denied(Reason.REJOIN_REJECTED, "no other agent sees a leader of this cluster"));
+                .map(agent -> requestFrom(environment, formerNode, agent));
     }
 
     private static JoinAccess requestFrom(HealEnvironment environment, OwnNode formerNode, String agent) {

@@ -216,13 +216,26 @@ class JoinAccessTest {
         }
     }
 
-    @Test
-    void joinsAsManagerIfAnyAgentKnowsWhyItWasDemoted() {
-        HealEnvironment environment =
-                environment(TOKENS.createAdmission("m1", /* asManager= */ false, MANAGERS), "ours");
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            # how the second agent lists the node, whether the host joins as a manager
+            MANAGER_NOT_IN_RAFT, true
+            WORKER,              false
+            ABSENT,              false
+            """)
+    void overridesWorkerRoleOnlyIfAnAgentKnowsOfTheRejoin(PeerReply.NodeStatus.Kind kind, boolean asManager) {
+        HealEnvironment environment = environment(/* scriptedReply= */ null, "ours");
+        PeerReply standing =
+                new PeerReply.Standing(Optional.of("c1"), new PeerReply.NodeStatus(kind, /* demoted= */ false));
+        fixture.stubs.put("ask", arguments -> {
+            boolean isSecond = arguments[0].equals(ADMITTING_AGENT);
+            return isSecond && arguments[1] instanceof PeerRequest.Standing
+                    ? standing
+                    : TOKENS.createAdmission("m1", /* asManager= */ isSecond, MANAGERS);
+        });
 
         assertThat(JoinAccess.request(environment, FORMER_NODE, List.of(SCRIPTED_AGENT, ADMITTING_AGENT)))
-                .isEqualTo(new JoinAccess.Granted(/* asManager= */ true, TOKENS.manager(), MANAGERS));
+                .isEqualTo(new JoinAccess.Granted(asManager, TOKENS.forRole(asManager), MANAGERS));
     }
 
     @Test

@@ -180,7 +180,8 @@ final class EndStateChecker {
                         Exemption.FEATURE_DISABLED.when(mustRejoin && isRejoinDisabled()),
                         Exemption.LEADER_UNSEEN.when(mustRejoin && tokenVisibleSeconds[docker.host.id] == 0),
                         Exemption.MEMBER_UNSEEN.when(joinedSupersededQuorum(docker, branch)
-                                && docker.host.isRefusing(Reason.REJOIN_REJECTED)),
+                                && (docker.host.isRefusing(Reason.REJOIN_REJECTED)
+                                        || docker.host.isRefusing(Reason.INVENTORY_UNKNOWN))),
                         Exemption.REPLICAS_WITH_DATA.when(mustRejoin && scenario.hasReplicasWithData()));
             }
         }

@@ -36,6 +36,9 @@ final class ForceChecker {
     /** How long it takes until every agent knows the new location of a task. */
     static final long TASK_MOVE_DETECTION_MILLIS = 15_000;
 
+    /** How long after the operator's choice an agent may still start the forced recovery that follows from it. */
+    private static final long ORDER_MILLIS = 180_000;
+
     /** Measures for how long a condition has been continuously true, on one host's clock. */
     private static final class Streak {
         private final SimulatedHost host;
@@ -92,8 +95,8 @@ final class ForceChecker {
 
     private final Map<SimulatedHost, Evidence> evidenceByHost = new HashMap<>();
 
-    /** The hosts without a leader whose state the operator has chosen. Each may force once, despite the other side. */
-    private final Set<SimulatedHost> orderedToForce = new HashSet<>();
+    /** When the operator chose the state of a host without a leader, which may then force once despite the other side. */
+    private final Map<SimulatedHost, Long> orderedToForceAt = new HashMap<>();
 
     ForceChecker(Simulation simulation, int patienceSeconds) {
         this.simulation = simulation;
@@ -125,9 +128,8 @@ final class ForceChecker {
     }
 
     void onChoice(SimulatedHost kept) {
-        orderedToForce.clear();
         if (!kept.docker.hasLeader()) {
-            orderedToForce.add(kept);
+            orderedToForceAt.put(kept, simulation.time.now());
         }
     }
 
@@ -199,14 +201,15 @@ final class ForceChecker {
 
     /** Checks a forced recovery that the host's agent is starting now. */
     void onAgentForce(SimulatedHost host) {
-        if (orderedToForce.remove(host)) {
-            return;
-        }
         if (scenario.has(Scenario.Trait.MANUAL_POLICY) && !host.hasHealRequest) {
             simulation.reportViolation(
                     Violation.Kind.FORCED_WITHOUT_REQUEST, host + " was forced under the policy manual");
         }
         host.hasHealRequest = false;
+        Long orderedAt = orderedToForceAt.remove(host);
+        if (orderedAt != null && simulation.time.now() - orderedAt < ORDER_MILLIS) {
+            return;
+        }
         Evidence evidence = evidenceByHost.get(host);
         Optional<SimulatedDocker> alreadyForced = simulation.daemons.stream()
                 .filter(other -> isCompetingForce(other, host.docker))

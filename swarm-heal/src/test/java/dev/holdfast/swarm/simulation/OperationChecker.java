@@ -220,8 +220,11 @@ final class OperationChecker {
         long now = simulation.time.now();
         return switch (change) {
             // After a forced recovery, Docker evicts the old managers from Raft, and normally promotes them again by
-            // itself.
-            case LEAVE -> !docker.stuckOutsideRaft && awaitsPromotion(docker);
+            // itself. A leave that the operator has chosen may coincide with that.
+            case LEAVE ->
+                !docker.stuckOutsideRaft
+                        && awaitsPromotion(docker)
+                        && !simulation.exemptions().contains(Exemption.OPERATOR_CHOOSES);
             // A restart that interrupts the promotion leaves a Raft member that never votes.
             case RESTART -> awaitsPromotion(docker) || isRestartPointless(docker);
             case ABORT_JOIN -> hasJustJoined(docker.host);

@@ -30,8 +30,7 @@ record Clearance(Fork fork, Evidence evidence, Map<Endpoint, PortWatch> ports, S
             next = next.release();
         }
         // A survivor cannot know whether the forced recovery took place, so it must not tell others to end the block.
-        boolean isAbandoned =
-                !isForcer && ((copies().findAny().isEmpty() && hasRival && isUnforced()) || hasLostForcedCluster());
+        boolean isAbandoned = !isForcer && !isKeptElsewhere() && ((hasRival && isUnforced()) || hasLostForcedCluster());
         boolean isFinished = (next.released() || next.blocked().isEmpty())
                 && next.outstanding().stream().allMatch(manager -> manager.status() == Status.REMOVED);
         return isAbandoned || isFinished ? Optional.empty() : Optional.of(next);
@@ -40,6 +39,17 @@ record Clearance(Fork fork, Evidence evidence, Map<Endpoint, PortWatch> ports, S
     /** Returns the copies of this fork that other managers have stored. */
     private Stream<Fork> copies() {
         return evidence.others().stream().flatMap(report -> report.findFork(fork.id()).stream());
+    }
+
+    /**
+     * Returns whether another host's copy suggests that the forced cluster still exists. A survivor that Docker has
+     * evicted may be stranded, so its copy does not count. A host without a node ID has left to rejoin that cluster.
+     */
+    private boolean isKeptElsewhere() {
+        return evidence.others().stream()
+                .filter(report -> report.findFork(fork.id()).isPresent())
+                .anyMatch(
+                        report -> !report.hasDiscardedState() || report.nodeId().isEmpty());
     }
 
     /** Returns whether the forced recovery has had no effect, so that the block keeps this node from its own peers. */
@@ -52,16 +62,12 @@ record Clearance(Fork fork, Evidence evidence, Map<Endpoint, PortWatch> ports, S
                                         .isPresent()));
     }
 
-    /** Returns whether the forced cluster's managers have left the Swarm before this node could become one of them. */
+    /** Returns whether the forcer has left the Swarm before this node could follow it into the forced cluster. */
     private boolean hasLostForcedCluster() {
         Stream<Endpoint> forcer = evidence.own().members().stream()
                 .filter(member -> member.id().equals(fork.forcerId()))
                 .flatMap(member -> member.endpoint().stream());
-        // Other survivors may be stranded too, so their copies do not show that the forced cluster still exists.
         return evidence.own().hasDiscardedState()
-                && evidence.others().stream()
-                        .filter(report -> report.findFork(fork.id()).isPresent())
-                        .allMatch(ManagerReport::hasDiscardedState)
                 && forcer.anyMatch(endpoint -> evidence.others().stream()
                         .anyMatch(report -> report.isFromHostAt(endpoint) && !report.isFrom(fork.forcerId())));
     }

@@ -33,8 +33,11 @@ public record Decision(
     static Decision toYield(ManagerReport own, ManagerReport rival, long ownDigest) {
         Set<String> winners = new HashSet<>(rival.memberIds());
         winners.removeAll(own.memberIds());
-        // The rival still lists the survivors that Docker is merging into this side.
-        own.forks().forEach(fork -> winners.removeAll(fork.admittedIds()));
+        // The rival still lists the survivors that Docker is merging into this side, but no longer reaches them.
+        own.forks().stream()
+                .flatMap(fork -> fork.admittedIds().stream())
+                .filter(id -> !rival.reaches(id))
+                .forEach(winners::remove);
         return new Decision(
                 own.nodeId().orElseThrow(),
                 0,

@@ -29,7 +29,7 @@ public final class YieldRule implements Rule {
 
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(3);
 
-    /** Docker was measured to need up to 57 s to make a survivor a manager of the forced cluster. */
+    /** Docker normally needs less than a minute to make a survivor a manager of the forced cluster. */
     private static final Duration MERGE_TIME = Duration.ofSeconds(90);
 
     /** Returns why this side may yield only if an operator says so. */
@@ -115,7 +115,7 @@ public final class YieldRule implements Rule {
      */
     private static Optional<Plan> awaitSurvivors(Decision decision, World world) {
         boolean isMerging = world.quarantine().forks().stream()
-                .anyMatch(fork -> !fork.admittedIds().isEmpty());
+                .anyMatch(fork -> !decision.winners().containsAll(fork.admittedIds()));
         return world.transientState()
                 .quarantine()
                 .state()

@@ -11,6 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Tests that the real-time loop does not spin while it waits for a normal thread that it has preempted. The loop runs in
@@ -21,8 +22,9 @@ import org.junit.jupiter.api.Timeout;
 class PriorityInversionTest {
 
     @Test
-    void realTimeLoopDoesNotSpinOnPreemptedCaller() throws Exception {
+    void realTimeLoopDoesNotSpinOnPreemptedCaller(@TempDir Path directory) throws Exception {
         assumeTrue(isRealTimeAllowed(), "needs real-time scheduling");
+        Path output = directory.resolve("output");
         Process process = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "--enable-native-access=ALL-UNNAMED",
@@ -31,11 +33,10 @@ class PriorityInversionTest {
                         System.getProperty("surefire.test.class.path", System.getProperty("java.class.path")),
                         BusyLoop.class.getName())
                 .redirectErrorStream(true)
+                .redirectOutput(output.toFile())
                 .start();
         try {
-            String output = process.inputReader().readAllAsString();
-
-            assertThat(process.waitFor()).as(output).isZero();
+            assertThat(process.waitFor()).as(Files.readString(output)).isZero();
         } finally {
             process.destroyForcibly();
         }
