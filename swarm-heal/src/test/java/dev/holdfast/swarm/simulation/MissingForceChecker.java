@@ -58,7 +58,8 @@ final class MissingForceChecker {
     private Optional<Exemption> exemptionForNotForcing(SimulatedHost host) {
         boolean refusedForData = simulation.hosts.stream().anyMatch(other -> other.isRefusing(Reason.DATA_AT_RISK));
         boolean deferredToNewerState =
-                simulation.hosts.stream().anyMatch(other -> other.isRefusing(Reason.BETTER_CANDIDATE));
+                simulation.hosts.stream().anyMatch(other -> other.isRefusing(Reason.BETTER_CANDIDATE))
+                        || host.isRefusing(Reason.MANAGER_MAY_BE_BLOCKED);
         boolean managerLacksAgent = reachableManagers(host).anyMatch(node -> !host.reachesAgentOf(node.host()));
         return Exemption.firstOf(
                 Exemption.NO_WITNESS.when(host.lacksWitness()),

@@ -61,7 +61,8 @@ public record Decision(
         Set<String> leavers = all.stream()
                 .filter(report ->
                         !report.hasDiscardedState() && !report.members().isEmpty())
-                .filter(report -> report.memberIds().stream().noneMatch(winners::contains))
+                .filter(report ->
+                        report.memberIds().stream().noneMatch(winners::contains) || preventsForce(report, kept))
                 .flatMap(report -> Stream.concat(report.memberIds().stream(), formerIds(report, kept)))
                 .filter(id -> !winners.contains(id))
                 .collect(Collectors.toSet());
@@ -82,6 +83,11 @@ public record Decision(
                 Optional.empty(),
                 forks,
                 kept.side().isEmpty());
+    }
+
+    /** Returns whether the report shows the old cluster's leader, in view of which the kept host could not force. */
+    private static boolean preventsForce(ManagerReport report, ManagerReport kept) {
+        return kept.side().isEmpty() && kept.forks().stream().anyMatch(fork -> fork.isRival(report, kept));
     }
 
     /** Returns the IDs under which the kept side still lists a host that has since joined the other side. */
