@@ -139,6 +139,16 @@ public final class KeepRequests {
             throw new RefusedException("there is nothing to choose: " + kept.host()
                     + " blocks no manager, and no other side of the Swarm responds");
         }
+        Optional<String> rival = Stream.concat(Stream.of(own), others.stream())
+                .filter(report -> decision.isPreventedBy(report, kept))
+                .map(ManagerReport::host)
+                .findFirst();
+        if (rival.isPresent()) {
+            throw new RefusedException(kept.host() + " has no leader, and cannot force a new cluster while "
+                    + rival.get() + " counts it as a manager; keep " + rival.get()
+                    + " instead, or first run this there: sudo docker node demote "
+                    + kept.nodeId().orElseThrow());
+        }
         List<String> differences =
                 current.transientState().quarantine().state().situation().differences();
         List<String> deleted = Stream.concat(Stream.of(own), others.stream())

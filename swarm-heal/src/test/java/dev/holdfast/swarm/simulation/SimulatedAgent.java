@@ -148,6 +148,10 @@ final class SimulatedAgent implements AgentUnderTest, Peers, FakeManagerProbe, H
 
     private boolean hasNewReports;
     private String tracedQuarantine = "NONE []";
+
+    /** Whether {@code heal keep} was refused on this host, after which the operator chooses the other side. */
+    private boolean choiceWasRefused;
+
     private @Nullable Round latestRound;
 
     /** The report of the latest round, computed lazily. */
@@ -295,7 +299,7 @@ final class SimulatedAgent implements AgentUnderTest, Peers, FakeManagerProbe, H
                 world.transientState().quarantine().state().situation().hosts();
         return switch (QuarantineOutlook.of(world)) {
             case NO_QUARANTINE, ENDS_BY_ITSELF -> Optional.empty();
-            case STUCK -> Optional.of(List.of(host.name));
+            case STUCK -> Optional.of(choiceWasRefused && !otherSide.isEmpty() ? otherSide : List.of(host.name));
             case DIVERGED ->
                 Optional.of(
                         Stream.concat(Stream.of(host.name), otherSide.stream()).toList());
@@ -308,6 +312,7 @@ final class SimulatedAgent implements AgentUnderTest, Peers, FakeManagerProbe, H
             host.trace("ran holdfast heal keep " + hostName + ": "
                     + reconciler.keepRequests().keep(Optional.of(hostName)));
         } catch (KeepRequests.RefusedException e) {
+            choiceWasRefused = true;
             host.trace("could not run holdfast heal keep " + hostName + ": " + e.getMessage());
         }
     }

@@ -61,8 +61,7 @@ public record Decision(
         Set<String> leavers = all.stream()
                 .filter(report ->
                         !report.hasDiscardedState() && !report.members().isEmpty())
-                .filter(report ->
-                        report.memberIds().stream().noneMatch(winners::contains) || preventsForce(report, kept))
+                .filter(report -> report.memberIds().stream().noneMatch(winners::contains))
                 .flatMap(report -> Stream.concat(report.memberIds().stream(), formerIds(report, kept)))
                 .filter(id -> !winners.contains(id))
                 .collect(Collectors.toSet());
@@ -85,16 +84,21 @@ public record Decision(
                 kept.side().isEmpty());
     }
 
-    /** Returns whether the report shows the old cluster's leader, in view of which the kept host could not force. */
-    private static boolean preventsForce(ManagerReport report, ManagerReport kept) {
-        return kept.side().isEmpty() && kept.forks().stream().anyMatch(fork -> fork.isRival(report, kept));
-    }
-
     /** Returns the IDs under which the kept side still lists a host that has since joined the other side. */
     private static Stream<String> formerIds(ManagerReport leaver, ManagerReport kept) {
         return kept.members().stream()
                 .filter(member -> member.endpoint().filter(leaver::isFromHostAt).isPresent())
                 .map(Manager::id);
+    }
+
+    /**
+     * Returns whether the report keeps the chosen host from forcing: it shows a leader of the old cluster, which still
+     * counts that host as a member, and so does not yield.
+     */
+    public boolean isPreventedBy(ManagerReport report, ManagerReport kept) {
+        return forces
+                && !report.isFromAnyOf(leavers)
+                && kept.forks().stream().anyMatch(fork -> fork.isRival(report, kept));
     }
 
     public boolean isByOperator() {
