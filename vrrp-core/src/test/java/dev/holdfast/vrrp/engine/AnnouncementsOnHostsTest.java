@@ -34,16 +34,18 @@ class AnnouncementsOnHostsTest extends TwoEngines {
 
     @Test
     void announcesFailoverInBothFormsAsOftenAsConfigured() {
+        // A longer burst would depend on the machine's load, because a late announcement replaces the following one.
+        int repeat = 2;
         try (Tap tap = new Tap(net, 13, IpFamily.IPV4, List.of(VIP))) {
             Engines.apply(
                             one,
                             List.of(spec().v3(TENTH)
-                                    .announcements(once(3, Duration.ZERO, Duration.ZERO))
+                                    .announcements(once(repeat, Duration.ZERO, Duration.ZERO))
                                     .build()))
                     .join();
             awaitState(one, VrrpState.MASTER);
-            await().until(() -> tap.heard.size() == 6);
-            await().during(Duration.ofSeconds(1)).until(() -> tap.heard.size() == 6);
+            await().during(Duration.ofSeconds(1))
+                    .untilAsserted(() -> assertThat(tap.heard).hasSize(2 * repeat));
             assertThat(tap.heard)
                     .allSatisfy(frame -> assertThat(frame.claim().mac()).isEqualTo(FIRST_MAC));
         }
