@@ -208,6 +208,7 @@ final class DataChecker {
                     "s%d starts on %s, and its data is on %s".formatted(task.service(), host, dataHost),
                     Exemption.firstOf(
                             findExemption(branch, hadTimeToPin),
+                            Exemption.DEPLOY_BEATS_PIN.when(lostHosts.wasJustUnpinnedByDeploy(task)),
                             Exemption.REPLICAS_WITH_DATA.when(otherReplicaMoved),
                             Exemption.DATA_MOVING.when(undoesUnseenMove),
                             Exemption.DATA_MOVING.when(!hadTimeToPin && assignedBeforeForce.contains(task.id())))));

@@ -57,6 +57,10 @@ final class LostHostChecker {
         unpinnedAt.put(service.number(), simulation.time.now());
     }
 
+    boolean wasJustUnpinnedByDeploy(RaftStore.Task task) {
+        return simulation.time.now() - unpinnedAt.getOrDefault(task.service(), Simulation.LONG_AGO) < DEPLOY_RACE_TIME;
+    }
+
     /** Checks a task that has just started on the host, unless the {@link DataChecker} blames an agent's operation. */
     void onTaskStarted(RaftBranch branch, RaftStore.Task task, SimulatedHost host, boolean endangeredByAgent) {
         long now = simulation.time.now();
@@ -84,8 +88,7 @@ final class LostHostChecker {
                 "s%d starts on %s instead of waiting for %s".formatted(task.service(), host, dataNode.host()),
                 Exemption.firstOf(
                         Exemption.REPLICAS_MOVE.when(Bits.count(spec.hosts()) > 1),
-                        Exemption.DEPLOY_BEATS_PIN.when(
-                                now - unpinnedAt.getOrDefault(task.service(), Simulation.LONG_AGO) < DEPLOY_RACE_TIME),
+                        Exemption.DEPLOY_BEATS_PIN.when(wasJustUnpinnedByDeploy(task)),
                         // Without reports, only the host's own agent can notice a reboot that Swarm has missed.
                         Exemption.FEATURE_DISABLED.when(!simulation.scenario.hasPeerChannel()
                                 && !dataNode.host().has(Fault.Kind.POWER_OFF)
