@@ -289,6 +289,14 @@ final class LosslessCluster {
 
     /** Separates these hosts from the others, and returns the one that has forced a new cluster, once it serves. */
     Dockerd partition(Cut cut, List<Dockerd> forcing) {
+        split(cut, forcing);
+        Dockerd forced = awaitRecovery(forcing, LIMIT);
+        awaitServed(near, forcing);
+        return forced;
+    }
+
+    /** Like {@link #partition}, but returns at once. */
+    void split(Cut cut, List<Dockerd> forcing) {
         List<Host> first = new ArrayList<>(SwarmCluster.hosts(forcing));
         first.addAll(List.of(near, swarm.gateway()));
         List<Host> second = new ArrayList<>(SwarmCluster.hosts(except(forcing)));
@@ -298,9 +306,6 @@ final class LosslessCluster {
         }
         swarm.network().split(List.of(first, second));
         note("partitioned " + first + " from " + second);
-        Dockerd forced = awaitRecovery(forcing, LIMIT);
-        awaitServed(near, forcing);
-        return forced;
     }
 
     void restoreNetwork() {
@@ -310,7 +315,18 @@ final class LosslessCluster {
 
     /** Waits until one of these hosts has completed a forced recovery, and returns it. */
     Dockerd awaitRecovery(List<Dockerd> side, Duration limit) {
-        Dockerd forced = waitFor("a forced recovery on " + SwarmCluster.hosts(side), limit)
+        Dockerd forced = awaitForce(side, limit);
+        List<Dockerd> managers =
+                side.stream().filter(swarm.managers()::contains).toList();
+        waitFor("the managers of the forced cluster", LIMIT)
+                .until(() -> SwarmCluster.reachableManagers(forced), equalTo(managers.size()));
+        note(forced.host() + " has forced a new cluster");
+        return forced;
+    }
+
+    /** Like {@link #awaitRecovery}, but does not wait for Docker to merge the other managers of this side. */
+    Dockerd awaitForce(List<Dockerd> side, Duration limit) {
+        return waitFor("a forced recovery on " + SwarmCluster.hosts(side), limit)
                 .until(
                         () -> side.stream()
                                 .filter(engine -> agent(engine)
@@ -321,12 +337,6 @@ final class LosslessCluster {
                                 .findFirst()
                                 .orElse(null),
                         notNullValue());
-        List<Dockerd> managers =
-                side.stream().filter(swarm.managers()::contains).toList();
-        waitFor("the managers of the forced cluster", LIMIT)
-                .until(() -> SwarmCluster.reachableManagers(forced), equalTo(managers.size()));
-        note(forced.host() + " has forced a new cluster");
-        return forced;
     }
 
     /** Waits until the client is served by the catalog, and by the databases on these hosts. */

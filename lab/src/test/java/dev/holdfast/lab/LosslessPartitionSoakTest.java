@@ -106,6 +106,20 @@ class LosslessPartitionSoakTest {
         changeMajoritySide(new LosslessCluster(lab, "m1 m2 m3 m4 m5", "m3 m5"), Cut.TRUNK, "m1 m5");
     }
 
+    /** Docker needs most of a minute to merge the second manager into the forced cluster, which then has to yield. */
+    @Test
+    @Order(2)
+    void partitionEndsWhileSurvivorIsBeingMerged(Lab lab) {
+        LosslessCluster cluster = new LosslessCluster(lab, "m1 m2 m3 m4 m5", "m3 m5");
+        List<Dockerd> minority = cluster.engines("m1 m5");
+        cluster.split(Cut.TRUNK, minority);
+        cluster.addSecret(cluster.except(minority), MAJORITY);
+        Dockerd forced = cluster.awaitForce(minority, LIMIT);
+        cluster.restoreNetwork();
+        cluster.note("the forced cluster has " + SwarmCluster.reachableManagers(forced) + " reachable managers");
+        cluster.assertNothingLost();
+    }
+
     @Test
     @Order(2)
     void workerOnEachSide(Lab lab) {
