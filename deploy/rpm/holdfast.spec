@@ -55,7 +55,6 @@ fi
 /usr/lib/systemd/system/multi-user.target.wants/holdfast-quarantine.service
 /usr/lib/systemd/system/docker.service.wants
 /usr/share/holdfast
-/usr/lib/firewalld/services/holdfast.xml
 /usr/share/bash-completion/completions/holdfast
 %doc /usr/share/doc/holdfast
 %doc /usr/share/man/man1/holdfast.1.gz
