@@ -220,11 +220,8 @@ final class OperationChecker {
         long now = simulation.time.now();
         return switch (change) {
             // After a forced recovery, Docker evicts the old managers from Raft, and normally promotes them again by
-            // itself. A leave that the operator has chosen may coincide with that.
-            case LEAVE ->
-                !docker.stuckOutsideRaft
-                        && awaitsPromotion(docker)
-                        && !simulation.exemptions().contains(Exemption.OPERATOR_CHOOSES);
+            // itself.
+            case LEAVE -> !docker.stuckOutsideRaft && awaitsPromotion(docker) && !isOvertakenByEviction(docker);
             // A restart that interrupts the promotion leaves a Raft member that never votes.
             case RESTART -> awaitsPromotion(docker) || isRestartPointless(docker);
             case ABORT_JOIN -> hasJustJoined(docker.host);
@@ -234,6 +231,12 @@ final class OperationChecker {
             }
             default -> false;
         };
+    }
+
+    /** Returns whether a leave follows an operator's choice, and the agent cannot have noticed the eviction yet. */
+    private boolean isOvertakenByEviction(SimulatedDocker docker) {
+        return simulation.exemptions().contains(Exemption.OPERATOR_CHOOSES)
+                && simulation.time.now() - docker.evictedAt < ForceChecker.DETECTION_MILLIS;
     }
 
     private boolean awaitsPromotion(SimulatedDocker docker) {
