@@ -13,6 +13,8 @@ import dev.holdfast.swarm.core.quarantine.ManagerReport;
 import dev.holdfast.swarm.core.world.nodes.KnownPeers;
 import dev.holdfast.swarm.loop.ReconcilerFixture;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Function;
@@ -63,6 +65,19 @@ class SignedReportsTest {
     void acceptsReportOfManager() {
         assertThat(fetch(this::answer).flatMap(ManagerReport::side).map(ManagerReport.Side::leaderId))
                 .contains("m2");
+    }
+
+    @Test
+    void acceptsReportWithoutForcerEndpoint() throws IOException {
+        var report = new PeerReply.Document(
+                Files.readAllLines(Path.of("src/test/resources/golden/manager-report-without-forcer-endpoint.json"))
+                        .getFirst());
+
+        assertThat(fetch(request -> TOKENS.attest(request.nonce(), report))
+                        .orElseThrow()
+                        .forks())
+                .singleElement()
+                .satisfies(fork -> assertThat(fork.forcerEndpoint()).isEmpty());
     }
 
     @Test

@@ -46,6 +46,19 @@ class StateFileFormatTest {
         GoldenFiles.assertFormatUnchanged("baseline.json", Baseline.class);
     }
 
+    @Test
+    void opensQuarantineWithoutForcerEndpoint() throws IOException {
+        Quarantine quarantine = GoldenFiles.stateDirectory()
+                .load("quarantine-without-forcer-endpoint.json", Quarantine.class)
+                .orElseThrow();
+
+        assertThat(quarantine.forks().getFirst().forcerEndpoint()).isEmpty();
+        assertThat(quarantine)
+                .usingRecursiveComparison()
+                .ignoringFields("forks.forcerEndpoint")
+                .isEqualTo(new SampleFactory().create(Quarantine.class));
+    }
+
     /** The report is no file, but agents of different versions exchange it in the same encoding. */
     @Test
     void keepsFormatOfManagerReport() throws IOException {

@@ -260,7 +260,8 @@ final class EndStateChecker {
                     Violation.Kind.OVERLAY_BROKEN,
                     docker + " has dropped itself from the gossip",
                     exemptionForGivingUp(host, OperationChecker.Change.RESTART),
-                    Exemption.FEATURE_DISABLED.when(!scenario.hasPeerChannel()),
+                    Exemption.FEATURE_DISABLED.when(
+                            !scenario.hasPeerChannel() || (docker.stuckOutsideRaft && isRejoinDisabled())),
                     Exemption.AGENT_UNREACHABLE.when(
                             !host.reachesAgentOf(docker.branch.leader.host) && docker.branch.leader != docker),
                     Exemption.RESTART_COSTS_QUORUM.when(host.isRefusing(Reason.WOULD_LOSE_QUORUM)),

@@ -93,7 +93,16 @@ class OperationEventsTest {
     private Fork fork(boolean released) {
         var old = new OldManager("id-old", "old", new Endpoint("10.0.0.9", 2377), Set.of(), OldManager.Status.AHEAD);
         return new Fork(
-                1, ownId(), 1, Optional.empty(), Optional.empty(), 2, List.of(old), /* contested= */ true, released);
+                1,
+                ownId(),
+                Optional.empty(),
+                1,
+                Optional.empty(),
+                Optional.empty(),
+                2,
+                List.of(old),
+                /* contested= */ true,
+                released);
     }
 
     private Decision decision(long sequence) {

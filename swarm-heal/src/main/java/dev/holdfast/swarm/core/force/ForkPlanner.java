@@ -50,6 +50,7 @@ public final class ForkPlanner {
         return Fork.begin(
                 id,
                 nodeId,
+                world.ownManager().flatMap(Manager::endpoint),
                 force.epoch(),
                 logEnd,
                 world.transientState().quarantine().baseline().contents(),

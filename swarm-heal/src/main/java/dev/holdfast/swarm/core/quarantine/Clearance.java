@@ -30,7 +30,8 @@ record Clearance(Fork fork, Evidence evidence, Map<Endpoint, PortWatch> ports, S
             next = next.release();
         }
         // A survivor cannot know whether the forced recovery took place, so it must not tell others to end the block.
-        boolean isAbandoned = !isForcer && !isKeptElsewhere() && ((hasRival && isUnforced()) || hasLostForcedCluster());
+        boolean isAbandoned =
+                !isForcer && !isKeptElsewhere() && ((hasRival && isUnforced()) || hasLostForcedCluster(hasRival));
         boolean isFinished = (next.released() || next.blocked().isEmpty())
                 && next.outstanding().stream().allMatch(manager -> manager.status() == Status.REMOVED);
         return isAbandoned || isFinished ? Optional.empty() : Optional.of(next);
@@ -62,14 +63,15 @@ record Clearance(Fork fork, Evidence evidence, Map<Endpoint, PortWatch> ports, S
                                         .isPresent()));
     }
 
-    /** Returns whether the forcer has left the Swarm before this node could follow it into the forced cluster. */
-    private boolean hasLostForcedCluster() {
-        Stream<Endpoint> forcer = evidence.own().members().stream()
-                .filter(member -> member.id().equals(fork.forcerId()))
-                .flatMap(member -> member.endpoint().stream());
-        return evidence.own().hasDiscardedState()
-                && forcer.anyMatch(endpoint -> evidence.others().stream()
+    /**
+     * Returns whether a node without a Raft state can no longer follow the forcer: either that host has left the Swarm,
+     * or it has been away for so long that this node joins the rival instead.
+     */
+    private boolean hasLostForcedCluster(boolean hasRival) {
+        boolean hasForcerLeft = fork.forcerEndpoint().stream()
+                .anyMatch(endpoint -> evidence.others().stream()
                         .anyMatch(report -> report.isFromHostAt(endpoint) && !report.isFrom(fork.forcerId())));
+        return evidence.own().hasDiscardedState() && (hasForcerLeft || (hasRival && evidence.acceptsOlderState()));
     }
 
     /** Returns whether this node still has the old Raft state. Both forcing and joining add to the log. */

@@ -14,6 +14,7 @@ import java.util.Set;
  *
  * @param own this agent's own report
  * @param activity what is happening to this host's node
+ * @param acceptsOlderState whether a rejoin has stopped waiting for the newest Raft state
  * @param swarmPort the port on which this host's manager listens
  * @param listedNodes the IDs of all nodes that this node's leader lists; empty without a leader
  * @param others the recent reports of other agents, with verified signatures
@@ -24,6 +25,7 @@ public record Evidence(
         Timestamp now,
         ManagerReport own,
         Activity activity,
+        boolean acceptsOlderState,
         int swarmPort,
         Optional<Set<String>> listedNodes,
         List<ManagerReport> others,

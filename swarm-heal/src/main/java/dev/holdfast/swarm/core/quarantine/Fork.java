@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.quarantine;
 
+import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.LogPosition;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmContents;
@@ -15,6 +16,7 @@ import java.util.stream.Collectors;
  *
  * @param id the ID of the forced recovery's journal entry
  * @param forcerId the node that forced the new cluster
+ * @param forcerEndpoint that node's Swarm port, which identifies its host after the node has left the Swarm
  * @param epoch the epoch that the forced recovery began
  * @param logEnd the end of the forcer's Raft log before the forced recovery; empty if it was unreadable
  * @param baseline the Swarm's contents when the forcer last had a leader, if it could list them
@@ -26,6 +28,7 @@ import java.util.stream.Collectors;
 public record Fork(
         long id,
         String forcerId,
+        Optional<Endpoint> forcerEndpoint,
         long epoch,
         Optional<LogPosition> logEnd,
         Optional<SwarmContents> baseline,
@@ -38,13 +41,23 @@ public record Fork(
     public static Fork begin(
             long id,
             String forcerId,
+            Optional<Endpoint> forcerEndpoint,
             long epoch,
             Optional<LogPosition> logEnd,
             Optional<SwarmContents> baseline,
             int quorum,
             List<OldManager> managers) {
         Fork fork = new Fork(
-                id, forcerId, epoch, logEnd, baseline, quorum, managers, /* contested= */ false, /* released= */ false);
+                id,
+                forcerId,
+                forcerEndpoint,
+                epoch,
+                logEnd,
+                baseline,
+                quorum,
+                managers,
+                /* contested= */ false,
+                /* released= */ false);
         return fork.isQuorumRuledOut() ? fork.release() : fork;
     }
 
@@ -105,10 +118,21 @@ public record Fork(
     }
 
     Fork release() {
-        return new Fork(id, forcerId, epoch, logEnd, baseline, quorum, managers, contested, /* released= */ true);
+        return new Fork(
+                id,
+                forcerId,
+                forcerEndpoint,
+                epoch,
+                logEnd,
+                baseline,
+                quorum,
+                managers,
+                contested,
+                /* released= */ true);
     }
 
     Fork with(List<OldManager> newManagers, boolean isContested) {
-        return new Fork(id, forcerId, epoch, logEnd, baseline, quorum, newManagers, isContested, released);
+        return new Fork(
+                id, forcerId, forcerEndpoint, epoch, logEnd, baseline, quorum, newManagers, isContested, released);
     }
 }

@@ -182,10 +182,18 @@ public final class QuarantineMachine {
                     && holder.side().isPresent()
                     && holder.isFromAnyOf(quarantine.decision().orElseThrow().winners());
         }
-        Set<Status> invited = Set.of(Status.SURVIVOR, Status.BEHIND, Status.ADMITTED);
-        boolean isInvited = fork.managers().stream()
-                .anyMatch(manager -> own.isFrom(manager.id()) && invited.contains(manager.status()));
-        return own.side().isPresent() ? own.hasSameLeaderAs(holder) : isInvited;
+        return own.side().isPresent()
+                ? own.hasSameLeaderAs(holder)
+                : fork.managers().stream().anyMatch(this::isInvitedAs);
+    }
+
+    /** Returns whether this host is the old manager, and is expected in the forced cluster. */
+    private boolean isInvitedAs(OldManager manager) {
+        if (evidence.activity() == Activity.REJOINING) {
+            return manager.status() == Status.ADMITTED && own.isFromHostAt(manager.endpoint());
+        }
+        return own.isFrom(manager.id())
+                && Set.of(Status.SURVIVOR, Status.BEHIND, Status.ADMITTED).contains(manager.status());
     }
 
     private Quarantine clearManagers(Quarantine quarantine) {

@@ -84,6 +84,11 @@ public record RejoinProcedure(World world, ActionHistory.Entry leaveEntry, Opera
         return Optional.of(new RejoinProcedure(world, leaveEntry, (Operation.Leave) leaveEntry.operation(), steps));
     }
 
+    /** Returns whether the node has waited long enough for the newest Raft state, and may join a side without it. */
+    public boolean acceptsOlderState() {
+        return leaveEntry.endedAt().hasReachedAge(NEWEST_STATE_ONLY_PERIOD, world.now());
+    }
+
     /** Returns the next step, which follows from Docker's current state and the steps in the journal. */
     Plan nextStep(SwarmSnapshot snapshot) {
         SwarmState state = snapshot.state();
@@ -270,7 +275,6 @@ public record RejoinProcedure(World world, ActionHistory.Entry leaveEntry, Opera
                     .map(Heartbeat::agent)
                     .toList();
         }
-        boolean acceptsOlderState = leaveEntry.endedAt().hasReachedAge(NEWEST_STATE_ONLY_PERIOD, world.now());
         long targetEpoch = leave.epoch();
         long ownEpochBeforeLeave = leave.formerNode().epoch();
         List<String> agents = new ArrayList<>();
@@ -279,13 +283,13 @@ public record RejoinProcedure(World world, ActionHistory.Entry leaveEntry, Opera
             // An older Raft state qualifies only with several managers. A single manager with an older state is about
             // to leave and rejoin itself, but would stay if this node joined and made it a quorum.
             boolean isFallback =
-                    acceptsOlderState && epoch >= ownEpochBeforeLeave && peersWithLeader.hasSeveralManagers(report);
+                    acceptsOlderState() && epoch >= ownEpochBeforeLeave && peersWithLeader.hasSeveralManagers(report);
             boolean hasNewestState = epoch >= targetEpoch;
             if (hasNewestState || isFallback) {
                 agents.add(report.agent());
             }
         }
-        if (acceptsOlderState) {
+        if (acceptsOlderState()) {
             // Try the agents round-robin, so that one agent with wrong replies cannot keep this node out.
             findLastTriedAgent().ifPresent(tried -> rotateToEnd(agents, tried));
         }

@@ -15,6 +15,7 @@ import dev.holdfast.swarm.core.quarantine.OldManager;
 import dev.holdfast.swarm.core.quarantine.Quarantine;
 import dev.holdfast.swarm.core.quarantine.QuarantineMachine;
 import dev.holdfast.swarm.core.quarantine.QuarantineState;
+import dev.holdfast.swarm.core.rejoin.RejoinProcedure;
 import dev.holdfast.swarm.core.rejoin.YieldRule;
 import dev.holdfast.swarm.core.time.Timed;
 import dev.holdfast.swarm.core.world.DockerState;
@@ -76,6 +77,9 @@ public final class QuarantineRound {
                 world.now(),
                 OwnManagerReport.of(world, logEnd),
                 findActivity(world),
+                RejoinProcedure.findInProgress(world)
+                        .filter(RejoinProcedure::acceptsOlderState)
+                        .isPresent(),
                 world.swarmPort(),
                 world.docker()
                         .snapshotWithLeader()

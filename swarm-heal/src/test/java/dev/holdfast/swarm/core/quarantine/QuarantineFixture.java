@@ -89,6 +89,7 @@ final class QuarantineFixture {
     final Map<String, PortOutcome> ports = new HashMap<>();
     final Set<String> removedNodes = new HashSet<>();
     Activity activity = Activity.IN_SWARM;
+    boolean acceptsOlderState;
     Optional<String> yieldObstacle = Optional.empty();
     QuarantineState state;
     private Timestamp now = new Timestamp(0, Instant.EPOCH);
@@ -118,6 +119,7 @@ final class QuarantineFixture {
         return Fork.begin(
                 Long.parseLong(forcer),
                 forcer,
+                Optional.of(endpoint(forcer)),
                 1,
                 Optional.of(logEnd),
                 Optional.of(contents(baseline)),
@@ -168,6 +170,7 @@ final class QuarantineFixture {
                             now,
                             own.build(),
                             activity,
+                            acceptsOlderState,
                             2377,
                             own.leader.map(_ -> listed),
                             others.stream().map(Report::build).toList(),

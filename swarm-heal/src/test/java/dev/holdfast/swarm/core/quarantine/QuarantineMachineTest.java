@@ -340,6 +340,46 @@ class QuarantineMachineTest {
     }
 
     @Test
+    void endsBlockOfRejoiningSurvivorWhenForcerHasLeft() {
+        QuarantineFixture survivor = rejoiningSurvivorOf(forced("345", "2"));
+        Report forcer = survivor.report("1", "");
+        assertThat(survivor.run(1).blocked()).isEqualTo("345");
+
+        forcer.discarded = true;
+        assertThat(survivor.run(1).blocked()).isEmpty();
+    }
+
+    @Test
+    void keepsBlockOfRejoiningSurvivorWhileItWaitsForForcedCluster() {
+        QuarantineFixture forcer = forced("345", "2");
+        QuarantineFixture survivor = rejoiningSurvivorOf(forcer);
+        assertThat(survivor.run(60).blocked()).isEqualTo("345");
+
+        survivor.acceptsOlderState = true;
+        assertThat(survivor.run(1).blocked()).isEmpty();
+
+        survivor.others.add(forcer.own);
+        assertThat(survivor.run(1).blocked()).isEqualTo("345");
+    }
+
+    /** Returns manager 2, which has left to rejoin the forced cluster, and hears only from the old majority. */
+    private static QuarantineFixture rejoiningSurvivorOf(QuarantineFixture forcer) {
+        QuarantineFixture survivor = new QuarantineFixture(new Report("2", "12345"), Quarantine.NONE);
+        forcer.others.add(survivor.own);
+        survivor.others.add(forcer.run(1).own);
+        survivor.run(1);
+        forcer.run(1);
+        survivor.run(1).others.clear();
+
+        survivor.own.discarded = true;
+        survivor.own.members = "";
+        survivor.own.logEnd = Optional.empty();
+        survivor.activity = Activity.REJOINING;
+        survivor.report("3", "12345").ledBy("3", "345");
+        return survivor;
+    }
+
+    @Test
     void doesNotSpreadQuarantineToManagerWithNewerState() {
         QuarantineFixture old = new QuarantineFixture(new Report("2", "123").ledBy("2", "23"), Quarantine.NONE);
         old.own.contents = Optional.empty();
