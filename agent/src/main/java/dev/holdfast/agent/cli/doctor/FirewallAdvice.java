@@ -101,9 +101,16 @@ final class FirewallAdvice {
     /** Returns the commands for firewalld and for the nftables chains that the administrator manages directly. */
     private Set<String> nftablesCommands(RequiredTraffic traffic, String peer, boolean inbound, String family) {
         Set<String> commands = new LinkedHashSet<>();
+        String chains = commandOutput.apply("nft list chains");
+        // firewalld uses nftables through a library, so its host may lack the nft command.
+        if (inbound
+                && chains.isEmpty()
+                && commandOutput.apply("firewall-cmd --state").startsWith("running")) {
+            commands.add(firewalldCommand(List.of(traffic), peer));
+        }
         // The output has a header such as "table inet filter", followed by the chains of that table.
         String table = "";
-        Matcher match = TABLE_OR_CHAIN.matcher(commandOutput.apply("nft list chains"));
+        Matcher match = TABLE_OR_CHAIN.matcher(chains);
         while (match.find()) {
             if (match.group("table") != null) {
                 table = match.group("table");

@@ -43,6 +43,11 @@ class FirewallAdviceTest {
     }
 
     @Test
+    void recognizesFirewalldWithoutNftCommand() {
+        assertThat(remedyFor(Map.of("firewall-cmd --state", "running\n"))).contains("firewall-cmd --permanent");
+    }
+
+    @Test
     void suggestsUfwRuleRestrictedToSender() {
         assertThat(remedyFor(Map.of(
                         "iptables -S INPUT",
