@@ -145,7 +145,9 @@ public final class KeepRequests {
                 .findFirst();
         if (rival.isPresent()) {
             throw new RefusedException(kept.host() + " has no leader, and cannot force a new cluster while "
-                    + rival.get() + " counts it as a manager; keep " + rival.get()
+                    + rival.get()
+                    + " counts it as a manager; if its Docker is starting, try again later; otherwise keep "
+                    + rival.get()
                     + " instead, or first run this there: sudo docker node demote "
                     + kept.nodeId().orElseThrow());
         }

@@ -43,14 +43,14 @@ record Clearance(Fork fork, Evidence evidence, Map<Endpoint, PortWatch> ports, S
     }
 
     /**
-     * Returns whether another host's copy suggests that the forced cluster still exists. A survivor that Docker has
-     * evicted may be stranded, so its copy does not count. A host without a node ID has left to rejoin that cluster.
+     * Returns whether another host's copy suggests that the forced cluster still exists. A survivor without a Raft
+     * state may be stranded, so its copy does not count. The forcer keeps its copy only if it rejoins that cluster.
      */
     private boolean isKeptElsewhere() {
         return evidence.others().stream()
                 .filter(report -> report.findFork(fork.id()).isPresent())
-                .anyMatch(
-                        report -> !report.hasDiscardedState() || report.nodeId().isEmpty());
+                .anyMatch(report ->
+                        !report.hasDiscardedState() || (report.nodeId().isEmpty() && isFromForcerHost(report)));
     }
 
     /** Returns whether the forced recovery has had no effect, so that the block keeps this node from its own peers. */
@@ -68,10 +68,13 @@ record Clearance(Fork fork, Evidence evidence, Map<Endpoint, PortWatch> ports, S
      * or it has been away for so long that this node joins the rival instead.
      */
     private boolean hasLostForcedCluster(boolean hasRival) {
-        boolean hasForcerLeft = fork.forcerEndpoint().stream()
-                .anyMatch(endpoint -> evidence.others().stream()
-                        .anyMatch(report -> report.isFromHostAt(endpoint) && !report.isFrom(fork.forcerId())));
+        boolean hasForcerLeft = evidence.others().stream()
+                .anyMatch(report -> isFromForcerHost(report) && !report.isFrom(fork.forcerId()));
         return evidence.own().hasDiscardedState() && (hasForcerLeft || (hasRival && evidence.acceptsOlderState()));
+    }
+
+    private boolean isFromForcerHost(ManagerReport report) {
+        return fork.forcerEndpoint().filter(report::isFromHostAt).isPresent();
     }
 
     /** Returns whether this node still has the old Raft state. Both forcing and joining add to the log. */

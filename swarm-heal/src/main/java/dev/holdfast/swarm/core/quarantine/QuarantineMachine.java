@@ -190,7 +190,8 @@ public final class QuarantineMachine {
     /** Returns whether this host is the old manager, and is expected in the forced cluster. */
     private boolean isInvitedAs(OldManager manager) {
         if (evidence.activity() == Activity.REJOINING) {
-            return manager.status() == Status.ADMITTED && own.isFromHostAt(manager.endpoint());
+            return Set.of(Status.ADMITTED, Status.MERGED).contains(manager.status())
+                    && own.isFromHostAt(manager.endpoint());
         }
         return own.isFrom(manager.id())
                 && Set.of(Status.SURVIVOR, Status.BEHIND, Status.ADMITTED).contains(manager.status());

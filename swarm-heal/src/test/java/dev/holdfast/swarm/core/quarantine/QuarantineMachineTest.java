@@ -362,6 +362,30 @@ class QuarantineMachineTest {
         assertThat(survivor.run(1).blocked()).isEqualTo("345");
     }
 
+    @Test
+    void restoresBlockOfRejoiningSurvivorThatHadMerged() {
+        QuarantineFixture forcer = forced("345", "2");
+        QuarantineFixture survivor = rejoiningSurvivorOf(forcer);
+        survivor.acceptsOlderState = true;
+        assertThat(survivor.run(1).blocked()).isEmpty();
+
+        forcer.own.members = "12";
+        forcer.own.reachable = "12";
+        survivor.others.add(forcer.run(1).own);
+        assertThat(survivor.run(1).blocked()).isEqualTo("345");
+    }
+
+    @Test
+    void ignoresCopyOfAnotherRejoiningSurvivor() {
+        QuarantineFixture survivor = rejoiningSurvivorOf(forced("345", "2"));
+        Report other = survivor.report("6", "");
+        other.discarded = true;
+        other.stored = survivor.quarantine();
+
+        survivor.report("1", "").discarded = true;
+        assertThat(survivor.run(1).blocked()).isEmpty();
+    }
+
     /** Returns manager 2, which has left to rejoin the forced cluster, and hears only from the old majority. */
     private static QuarantineFixture rejoiningSurvivorOf(QuarantineFixture forcer) {
         QuarantineFixture survivor = new QuarantineFixture(new Report("2", "12345"), Quarantine.NONE);
