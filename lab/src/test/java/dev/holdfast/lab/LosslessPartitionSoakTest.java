@@ -152,6 +152,37 @@ class LosslessPartitionSoakTest {
                         .isLessThan(LONGEST_OUTAGE));
     }
 
+    @Test
+    void statelessTaskGetsAddressOfDatabaseDuringConflict(Lab lab) {
+        provokeDuplicateAddress(LosslessCluster.ofThree(lab), LosslessCluster.CATALOG, "m2");
+    }
+
+    @Test
+    void twoDatabasesGetOneAddressDuringConflict(Lab lab) {
+        provokeDuplicateAddress(LosslessCluster.ofThree(lab), "db-m3", "m3");
+    }
+
+    /** Gives a service of the majority the address of the database on the forced side. */
+    private static void provokeDuplicateAddress(LosslessCluster cluster, String service, String host) {
+        Conflict conflict = Conflict.create(cluster, Cut.TRUNK, "m1", MAJORITY);
+        Dockerd m1 = cluster.engine("m1");
+        OverlayTask database = new OverlayTask("db-m1", m1, List.of(m1));
+        OverlayTask rival = new OverlayTask(service, cluster.engine(host), cluster.except(List.of(m1)));
+        int address = database.collideWith(rival);
+        cluster.note("db-m1 and " + service + " both have the address ." + address);
+
+        waitFor("one of the tasks to get another address", LONGEST_OUTAGE).until(() -> database.differsFrom(rival));
+        cluster.note("the addresses are now ." + database.awaitAddress() + " and ." + rival.awaitAddress());
+        if (service.equals(LosslessCluster.CATALOG)) {
+            assertThat(database.awaitAddress())
+                    .as("the address of the database, which has no need to restart")
+                    .isEqualTo(address);
+        }
+        cluster.clients().forEach(client -> client.awaitServed(LONGEST_OUTAGE));
+        conflict.assertBothStatesKept();
+        conflict.resolve("m1", "m2");
+    }
+
     /** The network is back before the host boots, so the majority contacts its Docker as soon as that listens. */
     @Test
     void forcingHostRebootsDuringQuarantine(Lab lab) {

@@ -130,6 +130,7 @@ public enum FindingCode implements LabeledEnum {
             .causedBy(LISTED_BY_CAUSE, FIREWALL_DROPS, LARGE_PACKETS_LOST)),
     DOCKER_RULES_MISSING(error().is(ABOUT_NODE, EXPECTED_IN_ABSENCE, EXPECTED_IN_RECOVERY)),
     DUPLICATE_OVERLAY_ADDRESS(error().scope(Scope.HOST).evidence(Evidence.SWARM)),
+    SPLIT_BRAIN_DUPLICATE_ADDRESS(error().is(ENDANGERS_DATA).evidence(Evidence.REPORTER)),
     SUBNET_OVERLAP(error()),
     REPAIR_BLOCKED(warning()
             .scope(Scope.HOST)

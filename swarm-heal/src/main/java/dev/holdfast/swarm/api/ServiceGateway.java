@@ -4,6 +4,7 @@ import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.CheckResult;
 import dev.holdfast.swarm.core.cluster.Claimant;
 import dev.holdfast.swarm.core.cluster.DaemonInfo;
+import dev.holdfast.swarm.core.cluster.DuplicateAddress;
 import dev.holdfast.swarm.core.cluster.LoadBalancer;
 import dev.holdfast.swarm.core.cluster.OverlayNetwork;
 import dev.holdfast.swarm.core.cluster.SharedVolume;
@@ -98,6 +99,9 @@ public interface ServiceGateway {
 
     /** Returns a failed check for each standalone container that has dropped off an overlay network. */
     List<CheckResult> checkStandaloneContainers();
+
+    /** Lists the IP addresses that have several owners on the overlay networks of this host's containers. */
+    ApiReply<List<DuplicateAddress>> listDuplicateAddresses();
 
     /** Lists the running and stopped containers that belong to no service. */
     ApiReply<List<StandaloneContainer>> listStandaloneContainers();

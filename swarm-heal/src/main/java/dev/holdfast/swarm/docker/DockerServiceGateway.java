@@ -24,6 +24,7 @@ import dev.holdfast.swarm.core.cluster.Claimant;
 import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import dev.holdfast.swarm.core.cluster.DaemonInfo;
 import dev.holdfast.swarm.core.cluster.DataLocation;
+import dev.holdfast.swarm.core.cluster.DuplicateAddress;
 import dev.holdfast.swarm.core.cluster.LoadBalancer;
 import dev.holdfast.swarm.core.cluster.OverlayNetwork;
 import dev.holdfast.swarm.core.cluster.SharedVolume;
@@ -158,6 +159,11 @@ public final class DockerServiceGateway implements ServiceGateway {
     @Override
     public ApiReply<Set<String>> listGossipPeers() {
         return OverlayNetworks.listGossipPeers(api);
+    }
+
+    @Override
+    public ApiReply<List<DuplicateAddress>> listDuplicateAddresses() {
+        return DuplicateAddresses.list(api);
     }
 
     @Override

@@ -11,9 +11,9 @@ import com.github.dockerjava.api.model.ContainerNetworkSettings;
 import com.github.dockerjava.api.model.HostConfig;
 import com.github.dockerjava.api.model.NetworkSettings;
 import com.github.dockerjava.api.model.RestartPolicy;
-import dev.holdfast.swarm.core.cluster.AddressText;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.CheckResult;
+import dev.holdfast.swarm.core.cluster.DuplicateAddress;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import java.net.HttpURLConnection;
 import java.util.ArrayList;
@@ -47,8 +47,8 @@ final class StandaloneContainers {
     private static final String NEWEST_STOPPED =
             "/containers/json" + DockerApi.filter("status", "exited") + "&limit=1000";
 
-    /** Matches a task's name, {@code SERVICE.SLOT.TASK_ID}, and captures the service. */
-    private static final Pattern TASK_NAME = Pattern.compile("([\\w-]{1,63})\\.\\w+\\.\\w{25}");
+    /** Matches a task's name, {@code SERVICE.SLOT.TASK_ID}, and captures the service and the ID. */
+    static final Pattern TASK_NAME = Pattern.compile("(?<service>[\\w-]{1,63})\\.\\w+\\.(?<task>\\w{25})");
 
     private static final Pattern ATTACH_ERROR = Pattern.compile("attach(ing)? to network|network \\w{25} not found");
 
@@ -131,7 +131,7 @@ final class StandaloneContainers {
                 Optional.ofNullable(container.getNetworkSettings()).map(ContainerNetworkSettings::getNetworks));
     }
 
-    private static List<String> networkIds(Container container) {
+    static List<String> networkIds(Container container) {
         return swarmNetworks(container)
                 .map(network -> text(network.getValue().getNetworkID()))
                 .toList();
@@ -326,47 +326,19 @@ final class StandaloneContainers {
     }
 
     /**
-     * Returns a failed check for each endpoint or service that has the same IP address as one of the containers. One
-     * way to get there is a {@linkplain #hasAttachTimedOut timed-out attachment}.
+     * Returns a failed check for each of the containers whose IP address has another owner. One way to get there is a
+     * {@linkplain #hasAttachTimedOut timed-out attachment}.
      */
     static Stream<CheckResult> findDuplicateAddresses(JsonNode network, Set<String> containerIds) {
+        List<DuplicateAddress> duplicates = DuplicateAddresses.find(network);
         return network.path("Containers")
                 .propertyStream()
-                .filter(entry -> text(network, "Driver").equals("overlay") && containerIds.contains(entry.getKey()))
+                .filter(entry -> containerIds.contains(entry.getKey()))
                 .map(Map.Entry::getValue)
-                .filter(endpoint -> !addressOf(endpoint).isEmpty())
-                .flatMap(endpoint -> findOtherOwners(network, endpoint)
-                        .map(other -> CheckResult.ofService(
-                                CheckResult.Kind.ADDRESS,
-                                text(endpoint, "Name"),
-                                false,
-                                "%s and %s both have the IP address %s on network %s"
-                                        .formatted(
-                                                text(endpoint, "Name"),
-                                                other,
-                                                addressOf(endpoint),
-                                                text(network, "Name")))));
-    }
-
-    /** Names the services, and the other local or announced endpoints, that have the endpoint's IP address. */
-    private static Stream<String> findOtherOwners(JsonNode network, JsonNode endpoint) {
-        String address = addressOf(endpoint);
-        Stream<String> services = network.path("Services")
-                .propertyStream()
-                .filter(service -> text(service.getValue(), "VIP").equals(address))
-                .map(service -> "the service " + text(service.getKey()));
-        Stream<String> endpoints = network.findParents("EndpointID").stream()
-                .filter(other -> addressOf(other).equals(address)
-                        && !text(other, "EndpointID").equals(text(endpoint, "EndpointID")))
-                .map(other -> text(other, "Name"));
-        return Stream.concat(services, endpoints).distinct();
-    }
-
-    /** Docker lists the address of a local endpoint with a prefix length, and that of an announced one without. */
-    private static String addressOf(JsonNode endpoint) {
-        return endpoint.has("EndpointIP")
-                ? text(endpoint, "EndpointIP")
-                : AddressText.withoutPrefix(text(endpoint, "IPv4Address"));
+                .flatMap(endpoint -> duplicates.stream()
+                        .filter(duplicate -> duplicate.address().equals(DuplicateAddresses.addressOf(endpoint)))
+                        .map(duplicate -> CheckResult.ofService(
+                                CheckResult.Kind.ADDRESS, text(endpoint, "Name"), false, duplicate.describe())));
     }
 
     /**
@@ -387,7 +359,7 @@ final class StandaloneContainers {
         Stream<String> standalone = services.path("").findValuesAsText("Name").stream()
                 .map(TASK_NAME::matcher)
                 .filter(Matcher::matches)
-                .map(task -> task.group(1));
+                .map(task -> task.group("service"));
         return Stream.concat(standalone, detachedServices.stream())
                 .filter(service -> !services.has(service))
                 .map(service -> CheckResult.ofService(

@@ -97,6 +97,7 @@ public final class Sensors {
             case Query.CheckGossipPort _ ->
                 world.docker().snapshot().map(this::listensOnGossipPort).orElse(true);
             case Query.InspectOverlay _ -> requireLeader(world).flatMap(this::inspectOverlay);
+            case Query.ListDuplicateAddresses _ -> environment.services().listDuplicateAddresses();
             case Query.CheckStandaloneContainers _ -> environment.services().checkStandaloneContainers();
             case Query.ListStandaloneContainers _ -> environment.services().listStandaloneContainers();
             case Query.InspectDaemon _ -> environment.services().inspectDaemon();

@@ -126,11 +126,10 @@ class DockerServiceGatewayTest {
                 """.formatted(driver, address);
         assertThat(StandaloneContainers.findDuplicateAddresses(DockerJson.JSON.readTree(network), Set.of("c1")))
                 .map(CheckResult::text)
-                .containsExactlyElementsOf(
-                        other == null
-                                ? List.of()
-                                : List.of("solo and " + other + " both have the IP address " + address
-                                        + " on network net"));
+                .hasSize(other == null ? 0 : 1)
+                .allSatisfy(text -> assertThat(text)
+                        .startsWith("the IP address " + address + " on network net belongs to ")
+                        .contains("solo", other));
     }
 
     /**

@@ -5,6 +5,7 @@ import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.CheckResult;
 import dev.holdfast.swarm.core.cluster.Claimant;
 import dev.holdfast.swarm.core.cluster.DaemonInfo;
+import dev.holdfast.swarm.core.cluster.DuplicateAddress;
 import dev.holdfast.swarm.core.cluster.LoadBalancer;
 import dev.holdfast.swarm.core.cluster.OverlayNetwork;
 import dev.holdfast.swarm.core.cluster.SharedVolume;
@@ -54,6 +55,11 @@ public class FakeServiceGateway implements ServiceGateway {
     @Override
     public ApiReply<String> unpin(String serviceId) {
         return new ApiReply.NotSent<>();
+    }
+
+    @Override
+    public ApiReply<List<DuplicateAddress>> listDuplicateAddresses() {
+        return new ApiReply.Ok<>(List.of());
     }
 
     @Override

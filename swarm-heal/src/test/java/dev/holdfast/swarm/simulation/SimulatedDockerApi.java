@@ -16,6 +16,7 @@ import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import dev.holdfast.swarm.core.cluster.DaemonInfo;
 import dev.holdfast.swarm.core.cluster.DataLocation;
 import dev.holdfast.swarm.core.cluster.DockerReplies;
+import dev.holdfast.swarm.core.cluster.DuplicateAddress;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.ForceRequest;
 import dev.holdfast.swarm.core.cluster.LoadBalancer;
@@ -614,6 +615,11 @@ final class SimulatedDockerApi implements SwarmGateway, ServiceGateway, SwarmAdm
         docker.standaloneAwaitsNetwork = false;
         docker.standaloneStarted = host.wallClock();
         return DONE;
+    }
+
+    @Override
+    public ApiReply<List<DuplicateAddress>> listDuplicateAddresses() {
+        return new ApiReply.Ok<>(List.of());
     }
 
     @Override

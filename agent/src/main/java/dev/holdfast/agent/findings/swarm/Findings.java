@@ -44,7 +44,8 @@ public final class Findings {
                 _ -> LostAddresses.find(world).stream()
                         .map(Findings::lostAddress)
                         .toList(),
-                QuarantineFindings::of);
+                QuarantineFindings::of,
+                QuarantineFindings::duplicateAddresses);
         for (var check : checks) {
             try {
                 findings.addAll(check.apply(world));

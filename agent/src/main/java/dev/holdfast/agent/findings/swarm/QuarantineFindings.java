@@ -7,10 +7,11 @@ import dev.holdfast.swarm.core.quarantine.Situation;
 import dev.holdfast.swarm.core.world.QuarantineOutlook;
 import dev.holdfast.swarm.core.world.QuarantineTracking;
 import dev.holdfast.swarm.core.world.World;
+import dev.holdfast.swarm.core.world.queries.Query;
 import java.util.List;
 import java.util.Optional;
 
-/** Produces the {@link Finding} that shows an active quarantine, or asks a person to end it. */
+/** Produces the {@link Finding}s that show an active quarantine and its effects, or ask a person to end it. */
 public final class QuarantineFindings {
     private QuarantineFindings() {}
 
@@ -23,6 +24,15 @@ public final class QuarantineFindings {
             case STUCK -> List.of(stuck(situation, tracking.blockFailure()));
             case DIVERGED -> List.of(diverged(situation));
         };
+    }
+
+    /** Reports the overlay addresses that both sides of a split-brain have assigned. */
+    public static List<Finding> duplicateAddresses(World world) {
+        return world.successfulResult(new Query.ListDuplicateAddresses()).orElse(List.of()).stream()
+                .map(duplicate -> Finding.of(FindingCode.SPLIT_BRAIN_DUPLICATE_ADDRESS, duplicate.address())
+                        .with("network", duplicate.network())
+                        .with("owners", Excerpt.of(duplicate.owners())))
+                .toList();
     }
 
     private static Finding quarantined(Situation situation) {

@@ -261,7 +261,8 @@ class PeerCodecTest {
                 /* standaloneData= */ Optional.empty(),
                 Optional.of(services.keySet().stream()
                         .map(id -> new LocalVolume(id, "ffffffff", 1_800_000_000, /* createdForTask= */ false))
-                        .collect(Collectors.toSet())));
+                        .collect(Collectors.toSet())),
+                /* duplicateAddressTasks= */ Optional.of(services.keySet()));
         var healing = new Heartbeat.Healing(
                 RecoveryPolicy.GUARDED,
                 Optional.of(Action.FORCE),

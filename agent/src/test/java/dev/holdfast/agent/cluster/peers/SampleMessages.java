@@ -131,7 +131,8 @@ final class SampleMessages {
                 Set.of(new SharedVolume("service-id", "0123456789ab", SharedVolume.State.OVERLAPPING)),
                 Set.of("task-id"),
                 /* standaloneData= */ Optional.of(Set.of("data-key")),
-                Optional.of(Set.of(new LocalVolume("service-id", "1f2e", EPOCH_SECOND, /* createdForTask= */ true))));
+                Optional.of(Set.of(new LocalVolume("service-id", "1f2e", EPOCH_SECOND, /* createdForTask= */ true))),
+                /* duplicateAddressTasks= */ Optional.of(Set.of("task-id")));
         return new Heartbeat("cube01", /* master= */ true, swarm, containers, healing(), addressReport());
     }
 

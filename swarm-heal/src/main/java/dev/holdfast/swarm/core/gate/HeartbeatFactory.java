@@ -10,6 +10,7 @@ import dev.holdfast.swarm.core.peer.AddressReport;
 import dev.holdfast.swarm.core.peer.ForceReport;
 import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.core.recovery.DuplicateAddressRule;
 import dev.holdfast.swarm.core.recovery.NodeHolds;
 import dev.holdfast.swarm.core.recovery.Recovery;
 import dev.holdfast.swarm.core.recovery.RejoinGossipRule;
@@ -88,7 +89,8 @@ public final class HeartbeatFactory {
                 world.sharedVolumes().keySet(),
                 TaskContainer.unreadyTaskIds(world.containers()),
                 world.successfulResult(new Query.ListStandaloneData()),
-                containers.map(TaskContainer::volumesOf));
+                containers.map(TaskContainer::volumesOf),
+                DuplicateAddressRule.findAffectedTasks(world));
     }
 
     /**

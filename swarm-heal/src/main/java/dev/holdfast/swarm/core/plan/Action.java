@@ -71,8 +71,9 @@ public enum Action implements LabeledEnum {
      */
     STOP_CONTAINER(Operation.StopContainer.class, Scope.DOCKER, new Limit(20, Duration.ofSeconds(2)), Step.CONTINUES),
     /**
-     * Restarts a service that a recovery stopped and that Swarm does not start again, or a service whose name no longer
-     * resolves after a restart of Docker.
+     * Restarts a service that a recovery stopped and that Swarm does not start again, a service whose name no longer
+     * resolves after a restart of Docker, or one whose overlay IP address is also used on the other side of a
+     * split-brain.
      */
     START_SERVICE(
             Operation.StartService.class,

@@ -107,6 +107,7 @@ public final class PlanLog {
             case RESTORE_CONTAINERS -> "restore standalone containers";
             case HOLD -> "change the availability of a node";
             case START_SERVICE -> "restart a service";
+            case DUPLICATE_ADDRESS -> "give a task a new overlay address";
             case REQUEUE -> "reschedule pending tasks";
             case REJOIN_GOSSIP -> "repair the overlay networks";
             case RECONNECT -> "reset stalled connections";

@@ -3,6 +3,7 @@ package dev.holdfast.swarm.core.rules;
 import dev.holdfast.swarm.core.force.ForceConditions;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.reason.LabeledEnum;
+import dev.holdfast.swarm.core.recovery.DuplicateAddressRule;
 import dev.holdfast.swarm.core.recovery.HoldRule;
 import dev.holdfast.swarm.core.recovery.PinRule;
 import dev.holdfast.swarm.core.recovery.RecoverRule;
@@ -44,6 +45,9 @@ public enum Rules implements LabeledEnum, Rule {
     START_SERVICE(new StartServiceRule()),
     REQUEUE(new RequeueTasksRule()),
     REJOIN_GOSSIP(new RejoinGossipRule()),
+
+    // While both sides of a split-brain run, they can give the same overlay address to different tasks.
+    DUPLICATE_ADDRESS(new DuplicateAddressRule()),
 
     // These rules repair the kernel's network state.
     RECONNECT(new ReconnectRule()),

@@ -150,7 +150,8 @@ public record DryRun(World realWorld, HypotheticalLoss loss, World world) {
                 Set.of(),
                 /* unreadyTasks= */ Set.of(),
                 /* standaloneData= */ Optional.empty(),
-                /* volumes= */ Optional.empty());
+                /* volumes= */ Optional.empty(),
+                /* duplicateAddressTasks= */ Optional.empty());
         Heartbeat.Healing healing = new Heartbeat.Healing(
                 actual.healing().policy(),
                 /* intent= */ Optional.empty(),

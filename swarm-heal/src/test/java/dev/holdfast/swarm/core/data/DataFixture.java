@@ -259,7 +259,8 @@ public final class DataFixture {
                         Set.of(),
                         /* unreadyTasks= */ Set.of(),
                         /* standaloneData= */ Optional.empty(),
-                        /* volumes= */ Optional.empty()),
+                        /* volumes= */ Optional.empty(),
+                        /* duplicateAddressTasks= */ Optional.empty()),
                 report.healing(),
                 report.serving()));
         return this;
@@ -273,7 +274,8 @@ public final class DataFixture {
                 Set.of(),
                 /* unreadyTasks= */ Set.of(),
                 Optional.of(Set.of(SwarmService.dataKey(volume))),
-                /* volumes= */ Optional.empty());
+                /* volumes= */ Optional.empty(),
+                /* duplicateAddressTasks= */ Optional.empty());
         return receiveReport(hostNumber, "m" + hostNumber, containers);
     }
 
@@ -290,7 +292,8 @@ public final class DataFixture {
                 Set.of(),
                 /* unreadyTasks= */ Set.of(),
                 /* standaloneData= */ Optional.empty(),
-                /* volumes= */ Optional.empty());
+                /* volumes= */ Optional.empty(),
+                /* duplicateAddressTasks= */ Optional.empty());
         return receiveReport(hostNumber, nodeId, containers);
     }
 
@@ -302,7 +305,8 @@ public final class DataFixture {
                 Set.of(),
                 /* unreadyTasks= */ Set.of(),
                 /* standaloneData= */ Optional.empty(),
-                /* volumes= */ Optional.empty());
+                /* volumes= */ Optional.empty(),
+                /* duplicateAddressTasks= */ Optional.empty());
         return receiveReport(hostNumber, "m" + hostNumber, containers);
     }
 

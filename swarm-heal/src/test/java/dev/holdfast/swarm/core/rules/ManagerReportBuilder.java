@@ -7,6 +7,7 @@ import dev.holdfast.swarm.core.peer.AddressReport;
 import dev.holdfast.swarm.core.peer.ForceReport;
 import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.peer.StateVersion;
+import dev.holdfast.swarm.core.quarantine.Quarantine;
 import java.util.Optional;
 import java.util.Set;
 
@@ -55,6 +56,11 @@ public final class ManagerReportBuilder {
     /** Sets when this agent itself last forced a new cluster. */
     ManagerReportBuilder forcedSecondsAgo(int seconds) {
         this.forces = new ForceReport(Optional.of(seconds), /* recovering= */ true, Optional.empty());
+        return this;
+    }
+
+    ManagerReportBuilder quarantine(Quarantine.Phase phase) {
+        this.forces = new ForceReport(forces.secondsSinceForce(), forces.recovering(), Optional.of(phase));
         return this;
     }
 

@@ -71,7 +71,8 @@ public abstract class NodeReturnFixture {
                 Set.of(),
                 /* unreadyTasks= */ Set.of(),
                 /* standaloneData= */ Optional.empty(),
-                /* volumes= */ Optional.empty());
+                /* volumes= */ Optional.empty(),
+                /* duplicateAddressTasks= */ Optional.empty());
         host.builder.receiveReports(
                 new Heartbeat("a4", false, worker.swarm(), containers, worker.healing(), worker.serving()));
         return host;

@@ -489,7 +489,8 @@ class NodeReturnTest extends NodeReturnFixture {
                 Set.of(),
                 /* unreadyTasks= */ Set.of(),
                 /* standaloneData= */ Optional.empty(),
-                /* volumes= */ Optional.empty());
+                /* volumes= */ Optional.empty(),
+                /* duplicateAddressTasks= */ Optional.empty());
         return asksForDrain(WorldBuilder.report(4, SwarmState.WORKER), containers);
     }
 

@@ -87,7 +87,8 @@ class OtherSideReturnTest {
                 Set.of(),
                 /* unreadyTasks= */ Set.of(),
                 /* standaloneData= */ Optional.empty(),
-                /* volumes= */ Optional.empty());
+                /* volumes= */ Optional.empty(),
+                /* duplicateAddressTasks= */ Optional.empty());
         host.builder.receiveReports(
                 new Heartbeat(worker.agent(), false, worker.swarm(), containers, worker.healing(), worker.serving()));
     }

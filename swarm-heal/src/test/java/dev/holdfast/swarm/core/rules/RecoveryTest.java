@@ -567,7 +567,8 @@ class RecoveryTest {
                 Set.of(),
                 /* unreadyTasks= */ Set.of(),
                 /* standaloneData= */ Optional.empty(),
-                /* volumes= */ Optional.empty());
+                /* volumes= */ Optional.empty(),
+                /* duplicateAddressTasks= */ Optional.empty());
         var healing = new Heartbeat.Healing(
                 RecoveryPolicy.GUARDED,
                 /* intent= */ Optional.empty(),

@@ -4,6 +4,7 @@ import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.CheckResult;
 import dev.holdfast.swarm.core.cluster.Claimant;
 import dev.holdfast.swarm.core.cluster.DaemonInfo;
+import dev.holdfast.swarm.core.cluster.DuplicateAddress;
 import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.LogPosition;
 import dev.holdfast.swarm.core.cluster.NodeSetup;
@@ -88,6 +89,7 @@ public sealed interface Query<T> {
                     InspectOverlay _,
                     ListGossipPeers _,
                     CheckStandaloneContainers _,
+                    ListDuplicateAddresses _,
                     ListOverlayNetworks _,
                     ListSwarmObjects _,
                     ReadContents _,
@@ -218,6 +220,9 @@ public sealed interface Query<T> {
 
     /** Lists the objects that users have created in the Swarm, in their compact form. Requires a leader. */
     record ReadContents() implements Query<ApiReply<SwarmContents>> {}
+
+    /** Lists the IP addresses that have several owners on the overlay networks of this host's containers. */
+    record ListDuplicateAddresses() implements Query<ApiReply<List<DuplicateAddress>>> {}
 
     /** Tests whether this host can block an address from its Swarm port. The result is the obstacle, if any. */
     record CheckBlocking() implements Query<Optional<String>> {}

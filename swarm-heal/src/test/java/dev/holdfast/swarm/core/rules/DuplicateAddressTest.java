@@ -1,0 +1,161 @@
+package dev.holdfast.swarm.core.rules;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.holdfast.swarm.core.ServiceBuilder;
+import dev.holdfast.swarm.core.WorldBuilder;
+import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.DuplicateAddress;
+import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.config.RecoveryPolicy;
+import dev.holdfast.swarm.core.gate.HeartbeatFactory;
+import dev.holdfast.swarm.core.peer.Heartbeat;
+import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.quarantine.Fork;
+import dev.holdfast.swarm.core.quarantine.ManagerReport;
+import dev.holdfast.swarm.core.quarantine.Quarantine;
+import dev.holdfast.swarm.core.world.queries.Query;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** Host 1 leads the majority, host 3 has forced a new cluster, and host 4 is a worker. The task t1 is on host 1. */
+class DuplicateAddressTest {
+    private static final int NEVER = 120;
+
+    private final RecoveryFixture host = new RecoveryFixture();
+    private Set<String> seenHere = Set.of("t1");
+
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            # stateful, other leader, seconds, first action
+            false,      m3,           5,       START_SERVICE
+            false,      a3,           20,      START_SERVICE
+            true,       m3,           35,      PIN
+            true,       a3,           50,      PIN
+            """)
+    void sidesAndStatefulServicesTakeTurns(boolean stateful, String otherLeader, int seconds, Action action) {
+        ServiceBuilder web = RecoveryFixture.webService();
+        host.web = (stateful ? web.withLocalData() : web).build();
+        split(otherLeader, /* signed= */ true);
+
+        assertThat(planAfter(seconds - 1)).isInstanceOf(Plan.Wait.class);
+        assertThat(planAfter(2))
+                .isInstanceOfSatisfying(
+                        Plan.Act.class, act -> assertThat(act.action()).isEqualTo(action));
+    }
+
+    static Stream<ServiceBuilder> servicesThatARestartWouldHarm() {
+        return Stream.of(
+                RecoveryFixture.webService().replicas(ServiceBuilder.JOB),
+                RecoveryFixture.webService().withRestartPolicyNone(),
+                RecoveryFixture.webService().restartDelaySeconds(86_400),
+                RecoveryFixture.webService().updating());
+    }
+
+    @ParameterizedTest
+    @MethodSource("servicesThatARestartWouldHarm")
+    void leavesServiceAlone(ServiceBuilder service) {
+        host.web = service.build();
+        split("m3", /* signed= */ true);
+        assertThat(planAfter(NEVER)).isEqualTo(Plan.nothingToDo());
+    }
+
+    @Test
+    void leavesTaskOnOtherSidesNodeToThatSide() {
+        host.tasks.set(0, RecoveryFixture.webTask("t1").nodeId("m3").build());
+        split("m3", /* signed= */ true);
+        assertThat(planAfter(NEVER)).isEqualTo(Plan.nothingToDo());
+    }
+
+    @Test
+    void reportsDuplicateButRestartsNothingWithoutSignedProofOfOtherLeader() {
+        split("m3", /* signed= */ false);
+        assertThat(planAfter(NEVER)).isEqualTo(Plan.nothingToDo());
+        assertThat(HeartbeatFactory.create("a1", host.builder.world())
+                        .containers()
+                        .duplicateAddressTasks())
+                .contains(Set.of("t1"));
+    }
+
+    @Test
+    void onlyProposesRestartUnderObservePolicy() {
+        host.builder.withPolicy(RecoveryPolicy.OBSERVE);
+        split("m3", /* signed= */ true);
+        assertThat(planAfter(NEVER)).isInstanceOf(Plan.WouldAct.class);
+    }
+
+    @Test
+    void doesNotLookForDuplicatesInHealthySwarm() {
+        assertThat(host.builder.runRound().pollIntervals()).doesNotContainKey(new Query.ListDuplicateAddresses().key());
+    }
+
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            # reporting host, the task's node, restarts
+            2,                m4,              true
+            4,                m4,              true
+            4,                m2,              false
+            """)
+    void believesManagersAndTheTasksOwnHost(int reporter, String node, boolean restarts) {
+        seenHere = Set.of();
+        host.tasks.set(0, RecoveryFixture.webTask("t1").nodeId(node).build());
+        split("m3", /* signed= */ true);
+        Heartbeat usual = WorldBuilder.report(reporter, reporter == 4 ? SwarmState.WORKER : SwarmState.HAS_LEADER);
+        var containers = new Heartbeat.Containers(
+                Optional.empty(),
+                Optional.empty(),
+                Set.of(),
+                /* unreadyTasks= */ Set.of(),
+                /* standaloneData= */ Optional.empty(),
+                /* volumes= */ Optional.empty(),
+                /* duplicateAddressTasks= */ Optional.of(Set.of("t1")));
+        host.builder.receiveReports(
+                new Heartbeat(usual.agent(), false, usual.swarm(), containers, usual.healing(), usual.serving()));
+
+        assertThat(planAfter(NEVER) instanceof Plan.Act).isEqualTo(restarts);
+    }
+
+    private Plan planAfter(int seconds) {
+        return host.builder.runSeconds(seconds).plan(Rules.DUPLICATE_ADDRESS);
+    }
+
+    private void split(String otherLeader, boolean signed) {
+        host.withReachableManagers(2, 3).putNode(WorldBuilder.worker(4, /* ready= */ true));
+        host.builder.runSeconds(20);
+        var fork =
+                new Fork(1, "m3", Optional.empty(), 1, Optional.empty(), Optional.empty(), 2, List.of(), true, false);
+        var forced = new ManagerReport(
+                "a3",
+                Optional.of("m3"),
+                Set.of("10.0.0.3"),
+                /* hasDiscardedState= */ false,
+                /* epoch= */ 1,
+                /* logEnd= */ Optional.empty(),
+                /* members= */ List.of(),
+                Optional.of(new ManagerReport.Side(otherLeader, Optional.empty(), Map.of())),
+                List.of(fork),
+                /* decision= */ Optional.empty());
+        host.builder
+                .addSensor(query -> switch (query) {
+                    case Query.GetManagerReport(String agent) ->
+                        Optional.of(forced).filter(_ -> signed && agent.equals("a3"));
+                    case Query.ListDuplicateAddresses _ ->
+                        new ApiReply.Ok<>(
+                                List.of(new DuplicateAddress("net", "10.0.1.3", List.of("one", "other"), seenHere)));
+                    default -> null;
+                })
+                .receiveReports(new ManagerReportBuilder(3)
+                        .leader(otherLeader)
+                        .epoch(1)
+                        .quarantine(Quarantine.Phase.ACTIVE)
+                        .build());
+    }
+}
