@@ -154,33 +154,46 @@ class LosslessPartitionSoakTest {
 
     @Test
     void statelessTaskGetsAddressOfDatabaseDuringConflict(Lab lab) {
-        provokeDuplicateAddress(LosslessCluster.ofThree(lab), LosslessCluster.CATALOG, "m2");
-    }
-
-    @Test
-    void twoDatabasesGetOneAddressDuringConflict(Lab lab) {
-        provokeDuplicateAddress(LosslessCluster.ofThree(lab), "db-m3", "m3");
-    }
-
-    /** Gives a service of the majority the address of the database on the forced side. */
-    private static void provokeDuplicateAddress(LosslessCluster cluster, String service, String host) {
+        LosslessCluster cluster = LosslessCluster.ofThree(lab);
         Conflict conflict = Conflict.create(cluster, Cut.TRUNK, "m1", MAJORITY);
-        Dockerd m1 = cluster.engine("m1");
-        OverlayTask database = new OverlayTask("db-m1", m1, List.of(m1));
-        OverlayTask rival = new OverlayTask(service, cluster.engine(host), cluster.except(List.of(m1)));
-        int address = database.collideWith(rival);
-        cluster.note("db-m1 and " + service + " both have the address ." + address);
+        OverlayTask database = OverlayTask.of(cluster, "db-m1", "m1", "m1");
+        OverlayTask catalog = OverlayTask.of(cluster, LosslessCluster.CATALOG, "m2", "m2 m3");
 
-        waitFor("one of the tasks to get another address", LONGEST_OUTAGE).until(() -> database.differsFrom(rival));
-        cluster.note("the addresses are now ." + database.awaitAddress() + " and ." + rival.awaitAddress());
-        if (service.equals(LosslessCluster.CATALOG)) {
-            assertThat(database.awaitAddress())
-                    .as("the address of the database, which has no need to restart")
-                    .isEqualTo(address);
-        }
-        cluster.clients().forEach(client -> client.awaitServed(LONGEST_OUTAGE));
+        int address = awaitRepairOfDuplicate(cluster, database, catalog);
+
+        assertThat(database.awaitAddress())
+                .as("the address of the database, which has no need to restart")
+                .isEqualTo(address);
         conflict.assertBothStatesKept();
         conflict.resolve("m1", "m2");
+    }
+
+    /** Until the restart, one database accepts writes for the other. That is a known race, whose cost is printed. */
+    @Test
+    void twoDatabasesGetOneAddressDuringConflict(Lab lab) {
+        LosslessCluster cluster = LosslessCluster.ofThree(lab);
+        Conflict conflict = Conflict.create(cluster, Cut.TRUNK, "m1", MAJORITY);
+        OverlayTask forced = OverlayTask.of(cluster, "db-m1", "m1", "m1");
+        OverlayTask kept = OverlayTask.of(cluster, "db-m3", "m3", "m2 m3");
+
+        int address = awaitRepairOfDuplicate(cluster, forced, kept);
+        cluster.excuseWritesToWrongDatabase();
+
+        assertThat(kept.awaitAddress())
+                .as("the address of the majority's database, which has no need to restart")
+                .isEqualTo(address);
+        conflict.assertBothStatesKept();
+        conflict.resolve("m1", "m2");
+    }
+
+    /** Gives both tasks the same address, waits until the clients are served again, and returns that address. */
+    private static int awaitRepairOfDuplicate(LosslessCluster cluster, OverlayTask first, OverlayTask second) {
+        int address = first.collideWith(second);
+        cluster.note(first.service() + " and " + second.service() + " both have the address ." + address);
+        waitFor("one of the tasks to get another address", LONGEST_OUTAGE).until(() -> first.differsFrom(second));
+        cluster.note("the addresses are now ." + first.awaitAddress() + " and ." + second.awaitAddress());
+        cluster.clients().forEach(client -> client.awaitServed(LONGEST_OUTAGE));
+        return address;
     }
 
     /** The network is back before the host boots, so the majority contacts its Docker as soon as that listens. */

@@ -16,6 +16,11 @@ import java.util.Optional;
 record OverlayTask(String service, Dockerd home, List<Dockerd> side) {
     private static final int MAX_RESTARTS = 30;
 
+    /** Takes the names of the hosts, with those of a side separated by spaces. */
+    static OverlayTask of(LosslessCluster cluster, String service, String home, String side) {
+        return new OverlayTask(service, cluster.engine(home), cluster.engines(side));
+    }
+
     /**
      * Restarts the task with the lower address until both have the same one, and returns its last number. That works
      * because each leader hands out addresses in ascending order.

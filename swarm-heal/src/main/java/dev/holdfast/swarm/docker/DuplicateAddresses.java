@@ -82,7 +82,7 @@ final class DuplicateAddresses {
         return namesByAddress.entrySet().stream()
                 .filter(entry -> entry.getValue().size() > 1)
                 .map(entry -> new DuplicateAddress(
-                        text(network, "Name"), entry.getKey(), entry.getValue(), taskIds(entry.getValue())))
+                        text(network, "Name"), entry.getKey(), entry.getValue(), tasksAmong(entry.getValue())))
                 .toList();
     }
 
@@ -93,11 +93,11 @@ final class DuplicateAddresses {
                 : AddressText.withoutPrefix(text(endpoint, "IPv4Address"));
     }
 
-    private static Set<String> taskIds(List<String> names) {
+    private static Map<String, String> tasksAmong(List<String> names) {
         return names.stream()
                 .map(StandaloneContainers.TASK_NAME::matcher)
                 .filter(Matcher::matches)
-                .map(name -> name.group("task"))
-                .collect(Collectors.toSet());
+                .collect(Collectors.toMap(
+                        name -> name.group("task"), name -> name.group("service"), (first, _) -> first));
     }
 }

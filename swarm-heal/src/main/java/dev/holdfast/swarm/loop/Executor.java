@@ -31,6 +31,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
@@ -255,19 +256,15 @@ final class Executor {
 
     /**
      * Preserves the anonymous volumes that Docker would delete together with their containers. Forcing a new cluster
-     * or leaving the Swarm replaces all of this node's tasks, and a restart of Docker removes the containers that were
-     * started with {@code --rm}. This step is slow, so it precedes the final check.
+     * or leaving the Swarm replaces all of this node's tasks, a restart of a service replaces its own, and a restart of
+     * Docker removes the containers that were started with {@code --rm}. This step is slow, so it precedes the final
+     * check.
      */
     private void keepAnonymousVolumes(Operation operation) {
         List<Optional<String>> outcomes = switch (operation) {
-            case Operation.Force _, Operation.Leave _ ->
-                environment
-                        .threads()
-                        .map(
-                                world.get().containers().stream()
-                                        .filter(TaskContainer::hasAnonymousVolume)
-                                        .toList(),
-                                task -> keepVolumes(task.containerId(), task.service()));
+            case Operation.Force _, Operation.Leave _ -> keepVolumesOfTasks(_ -> true);
+            case Operation.StartService(String id) ->
+                keepVolumesOfTasks(task -> task.serviceId().equals(id));
             case Operation.RestartDocker restart ->
                 environment
                         .threads()
@@ -279,6 +276,13 @@ final class Executor {
             default -> List.of();
         };
         outcomes.stream().flatMap(Optional::stream).forEach(outcome -> journal.note("unnamed-volumes", outcome));
+    }
+
+    private List<Optional<String>> keepVolumesOfTasks(Predicate<TaskContainer> isReplaced) {
+        List<TaskContainer> tasks = world.get().containers().stream()
+                .filter(isReplaced.and(TaskContainer::hasAnonymousVolume))
+                .toList();
+        return environment.threads().map(tasks, task -> keepVolumes(task.containerId(), task.service()));
     }
 
     private Optional<String> keepVolumes(String containerId, String owner) {

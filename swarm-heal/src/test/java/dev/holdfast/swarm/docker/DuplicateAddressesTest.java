@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.core.cluster.DuplicateAddress;
 import java.util.List;
-import java.util.Set;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class DuplicateAddressesTest {
@@ -21,29 +21,29 @@ class DuplicateAddressesTest {
     @Test
     void findsTwoTasks() throws Exception {
         assertThat(find("10.0.1.3", "<nil>"))
-                .containsExactly(
-                        new DuplicateAddress("net", "10.0.1.3", List.of(LOCAL, REMOTE), Set.of(LOCAL_ID, REMOTE_ID)));
+                .containsExactly(new DuplicateAddress(
+                        "net", "10.0.1.3", List.of(LOCAL, REMOTE), Map.of(LOCAL_ID, "db", REMOTE_ID, "web")));
     }
 
     @Test
     void findsRemoteTaskAtAddressOfLocalLoadBalancer() throws Exception {
         assertThat(find("10.0.1.6", "<nil>"))
-                .containsExactly(
-                        new DuplicateAddress("net", "10.0.1.6", List.of("net-endpoint", REMOTE), Set.of(REMOTE_ID)));
+                .containsExactly(new DuplicateAddress(
+                        "net", "10.0.1.6", List.of("net-endpoint", REMOTE), Map.of(REMOTE_ID, "web")));
     }
 
     @Test
     void findsTaskAtVipOfService() throws Exception {
         assertThat(find("10.0.1.4", "10.0.1.3"))
-                .containsExactly(
-                        new DuplicateAddress("net", "10.0.1.3", List.of(LOCAL, "the service web"), Set.of(LOCAL_ID)));
+                .containsExactly(new DuplicateAddress(
+                        "net", "10.0.1.3", List.of(LOCAL, "the service web"), Map.of(LOCAL_ID, "db")));
     }
 
     @Test
     void findsTwoServicesWithOneVip() throws Exception {
         assertThat(find("10.0.1.4", "10.0.1.2"))
                 .containsExactly(new DuplicateAddress(
-                        "net", "10.0.1.2", List.of("the service shop", "the service web"), Set.of()));
+                        "net", "10.0.1.2", List.of("the service shop", "the service web"), Map.of()));
     }
 
     private static List<DuplicateAddress> find(String remoteAddress, String webVip) throws Exception {

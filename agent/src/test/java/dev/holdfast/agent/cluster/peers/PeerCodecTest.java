@@ -9,6 +9,7 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import dev.holdfast.agent.cluster.peers.PeerCodec.DecodeException;
 import dev.holdfast.peer.PeerLimits;
 import dev.holdfast.peer.PeerRefusal;
+import dev.holdfast.swarm.core.cluster.AddressClash;
 import dev.holdfast.swarm.core.cluster.Claimant;
 import dev.holdfast.swarm.core.cluster.DataLocation;
 import dev.holdfast.swarm.core.cluster.Endpoint;
@@ -262,7 +263,9 @@ class PeerCodecTest {
                 Optional.of(services.keySet().stream()
                         .map(id -> new LocalVolume(id, "ffffffff", 1_800_000_000, /* createdForTask= */ false))
                         .collect(Collectors.toSet())),
-                /* duplicateAddressTasks= */ Optional.of(services.keySet()));
+                Optional.of(services.keySet().stream()
+                        .map(id -> new AddressClash(id, Optional.of(name)))
+                        .collect(Collectors.toSet())));
         var healing = new Heartbeat.Healing(
                 RecoveryPolicy.GUARDED,
                 Optional.of(Action.FORCE),

@@ -1,5 +1,6 @@
 package dev.holdfast.agent.cluster.peers;
 
+import dev.holdfast.swarm.core.cluster.AddressClash;
 import dev.holdfast.swarm.core.cluster.Claimant;
 import dev.holdfast.swarm.core.cluster.DataLocation;
 import dev.holdfast.swarm.core.cluster.Endpoint;
@@ -132,7 +133,7 @@ final class SampleMessages {
                 Set.of("task-id"),
                 /* standaloneData= */ Optional.of(Set.of("data-key")),
                 Optional.of(Set.of(new LocalVolume("service-id", "1f2e", EPOCH_SECOND, /* createdForTask= */ true))),
-                /* duplicateAddressTasks= */ Optional.of(Set.of("task-id")));
+                /* addressClashes= */ Optional.of(Set.of(new AddressClash("task-id", Optional.of("shop_db")))));
         return new Heartbeat("cube01", /* master= */ true, swarm, containers, healing(), addressReport());
     }
 

@@ -90,7 +90,7 @@ public final class HeartbeatFactory {
                 TaskContainer.unreadyTaskIds(world.containers()),
                 world.successfulResult(new Query.ListStandaloneData()),
                 containers.map(TaskContainer::volumesOf),
-                DuplicateAddressRule.findAffectedTasks(world));
+                DuplicateAddressRule.findLocalClashes(world));
     }
 
     /**

@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.peer;
 
+import dev.holdfast.swarm.core.cluster.AddressClash;
 import dev.holdfast.swarm.core.cluster.DataLocation;
 import dev.holdfast.swarm.core.cluster.LocalVolume;
 import dev.holdfast.swarm.core.cluster.SharedVolume;
@@ -77,7 +78,7 @@ public record Heartbeat(
      * @param standaloneData the {@linkplain SwarmService#dataKey keys} of the local data that the running standalone
      *     containers can write to, if that is known
      * @param volumes the named volumes that the task containers use on local disks, if that is known
-     * @param duplicateAddressTasks the IDs of the tasks, on any host, whose overlay address has another owner as seen
+     * @param addressClashes the tasks, on any host, whose overlay address has another owner as seen
      *     from this host; empty except during a split-brain
      */
     public record Containers(
@@ -87,7 +88,7 @@ public record Heartbeat(
             Set<String> unreadyTasks,
             Optional<Set<String>> standaloneData,
             Optional<Set<LocalVolume>> volumes,
-            Optional<Set<String>> duplicateAddressTasks) {
+            Optional<Set<AddressClash>> addressClashes) {
         public static final Containers EMPTY = new Containers(
                 Optional.empty(),
                 Optional.empty(),
@@ -95,12 +96,12 @@ public record Heartbeat(
                 Set.of(),
                 Optional.empty(),
                 Optional.empty(),
-                /* duplicateAddressTasks= */ Optional.empty());
+                /* addressClashes= */ Optional.empty());
         public static final int MAX_SERVICES = 200;
         public static final int MAX_DATA_LOCATIONS = 60;
         private static final int MAX_SHARED_VOLUMES = 20;
         private static final int MAX_UNREADY_TASKS = 20;
-        private static final int MAX_DUPLICATE_ADDRESS_TASKS = 10;
+        private static final int MAX_ADDRESS_CLASHES = 3;
         private static final int MAX_STANDALONE_DATA = 100;
 
         public Containers {
@@ -110,17 +111,17 @@ public record Heartbeat(
                     .sorted(Comparator.comparing(SharedVolume::state).thenComparing(SharedVolume::containerId))
                     .limit(MAX_SHARED_VOLUMES)
                     .collect(Collectors.toSet());
-            unreadyTasks = truncate(unreadyTasks, MAX_UNREADY_TASKS);
-            duplicateAddressTasks = duplicateAddressTasks.map(ids -> truncate(ids, MAX_DUPLICATE_ADDRESS_TASKS));
+            unreadyTasks =
+                    unreadyTasks.stream().sorted().limit(MAX_UNREADY_TASKS).collect(Collectors.toSet());
+            addressClashes = addressClashes.map(all -> all.stream()
+                    .sorted(Comparator.comparing(AddressClash::taskId))
+                    .limit(MAX_ADDRESS_CLASHES)
+                    .collect(Collectors.toSet()));
             standaloneData = standaloneData.filter(keys -> keys.size() <= MAX_STANDALONE_DATA);
             volumes = volumes.map(all -> all.stream()
                     .sorted(Comparator.comparing(LocalVolume::serviceId).thenComparing(LocalVolume::key))
                     .limit(MAX_DATA_LOCATIONS)
                     .collect(Collectors.toSet()));
-        }
-
-        private static Set<String> truncate(Set<String> ids, int limit) {
-            return ids.stream().sorted().limit(limit).collect(Collectors.toSet());
         }
 
         /** Limits the number of entries, dropping shared data before local data. */

@@ -1,7 +1,5 @@
 package dev.holdfast.swarm.core.recovery;
 
-import dev.holdfast.swarm.core.cluster.SwarmState;
-import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.quarantine.ManagerReport;
 import dev.holdfast.swarm.core.quarantine.Quarantine.Phase;
 import dev.holdfast.swarm.core.world.World;
@@ -16,21 +14,23 @@ final class RivalLeaders {
 
     private RivalLeaders() {}
 
-    /** Returns whether the unsigned reports say so. That is enough to start looking, and a worker has nothing else. */
+    /** Returns whether any agent reports an active quarantine. */
+    static boolean isQuarantineReported(World world) {
+        return world.quarantine().phase() == Phase.ACTIVE
+                || world.peerReports(KnownPeers.PRESENCE_TIMEOUT).stream()
+                        .anyMatch(report -> report.healing().forces().isQuarantine(Phase.ACTIVE));
+    }
+
+    /** Returns whether the unsigned reports name several leaders. A worker has no other evidence. */
     static boolean areReported(World world) {
-        List<Heartbeat> reports = world.peerReports(KnownPeers.PRESENCE_TIMEOUT);
-        boolean hasQuarantine = world.quarantine().phase() == Phase.ACTIVE
-                || reports.stream().anyMatch(report -> report.healing().forces().isQuarantine(Phase.ACTIVE));
-        if (!hasQuarantine || !(world.hasLeader() || world.docker().is(SwarmState.WORKER))) {
-            return false;
-        }
         Stream<String> own = world.docker().lastLeaderId().filter(_ -> world.hasLeader()).stream();
-        Stream<String> others = reports.stream().flatMap(report -> report.swarm().leaderId().stream());
+        Stream<String> others = world.peerReports(KnownPeers.PRESENCE_TIMEOUT).stream()
+                .flatMap(report -> report.swarm().leaderId().stream());
         return Stream.concat(own, others).distinct().count() > 1;
     }
 
-    /** Returns the other leaders that a signed report proves, or none once one of the sides is being given up. */
-    static List<String> findProven(World world) {
+    /** Returns the signed reports of the managers that follow another leader, or none once a side is being given up. */
+    static List<ManagerReport> findProven(World world) {
         List<ManagerReport> reports = world.peerReports(KnownPeers.PRESENCE_TIMEOUT).stream()
                 .flatMap(peer -> world.result(new Query.GetManagerReport(peer.agent())).stream())
                 .flatMap(Optional::stream)
@@ -43,9 +43,19 @@ final class RivalLeaders {
             return List.of();
         }
         return reports.stream()
-                .flatMap(report -> report.side().stream())
-                .map(ManagerReport.Side::leaderId)
-                .filter(leader -> !world.docker().wasLastLeader(leader))
+                .filter(report -> report.side()
+                        .filter(side -> !world.docker().wasLastLeader(side.leaderId()))
+                        .isPresent())
                 .toList();
+    }
+
+    /** Returns whether this side has the latest forced recovery. The leader's ID breaks a tie. */
+    static boolean isOwnSideNewest(World world) {
+        long epoch = world.stateVersion().epoch();
+        String leader = world.docker().lastLeaderId().orElse("");
+        return findProven(world).stream()
+                .allMatch(rival -> rival.epoch() == epoch
+                        ? leader.compareTo(rival.side().orElseThrow().leaderId()) < 0
+                        : rival.epoch() < epoch);
     }
 }

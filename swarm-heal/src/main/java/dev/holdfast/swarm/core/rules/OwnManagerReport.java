@@ -27,6 +27,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Builds this agent's {@link ManagerReport} from the {@link World}. */
 public final class OwnManagerReport {
@@ -125,10 +126,13 @@ public final class OwnManagerReport {
             if (spec.localData()
                     && spec.replicas() > 0
                     && !PinCandidate.isEntryPoint(spec.id(), world.workload().orElseThrow())) {
-                Set<String> hosts = service.runningOn().stream()
-                        .filter(readyNodes::contains)
-                        .map(taskMap::hostOf)
-                        .collect(Collectors.toSet());
+                // A conflict over two copies of the data must not end because one of the two tasks is restarting.
+                Stream<String> nodes = service.runningOn().isEmpty()
+                        ? readyNodes.stream()
+                                .filter(node ->
+                                        taskMap.dataNodesOf(service).current().contains(taskMap.hostOf(node)))
+                        : service.runningOn().stream().filter(readyNodes::contains);
+                Set<String> hosts = nodes.map(taskMap::hostOf).collect(Collectors.toSet());
                 stateful.put(spec.name(), new ManagerReport.Replicas(spec.replicas(), hosts));
             }
         }

@@ -151,7 +151,7 @@ public record DryRun(World realWorld, HypotheticalLoss loss, World world) {
                 /* unreadyTasks= */ Set.of(),
                 /* standaloneData= */ Optional.empty(),
                 /* volumes= */ Optional.empty(),
-                /* duplicateAddressTasks= */ Optional.empty());
+                /* addressClashes= */ Optional.empty());
         Heartbeat.Healing healing = new Heartbeat.Healing(
                 actual.healing().policy(),
                 /* intent= */ Optional.empty(),

@@ -260,7 +260,7 @@ public final class DataFixture {
                         /* unreadyTasks= */ Set.of(),
                         /* standaloneData= */ Optional.empty(),
                         /* volumes= */ Optional.empty(),
-                        /* duplicateAddressTasks= */ Optional.empty()),
+                        /* addressClashes= */ Optional.empty()),
                 report.healing(),
                 report.serving()));
         return this;
@@ -275,7 +275,7 @@ public final class DataFixture {
                 /* unreadyTasks= */ Set.of(),
                 Optional.of(Set.of(SwarmService.dataKey(volume))),
                 /* volumes= */ Optional.empty(),
-                /* duplicateAddressTasks= */ Optional.empty());
+                /* addressClashes= */ Optional.empty());
         return receiveReport(hostNumber, "m" + hostNumber, containers);
     }
 
@@ -293,7 +293,7 @@ public final class DataFixture {
                 /* unreadyTasks= */ Set.of(),
                 /* standaloneData= */ Optional.empty(),
                 /* volumes= */ Optional.empty(),
-                /* duplicateAddressTasks= */ Optional.empty());
+                /* addressClashes= */ Optional.empty());
         return receiveReport(hostNumber, nodeId, containers);
     }
 
@@ -306,7 +306,7 @@ public final class DataFixture {
                 /* unreadyTasks= */ Set.of(),
                 /* standaloneData= */ Optional.empty(),
                 /* volumes= */ Optional.empty(),
-                /* duplicateAddressTasks= */ Optional.empty());
+                /* addressClashes= */ Optional.empty());
         return receiveReport(hostNumber, "m" + hostNumber, containers);
     }
 

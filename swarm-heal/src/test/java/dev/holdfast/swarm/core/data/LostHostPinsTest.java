@@ -327,4 +327,14 @@ class LostHostPinsTest extends LostHostFixture {
                         .containsKey("db"))
                 .isEqualTo(isCompared);
     }
+
+    @Test
+    void comparesSidesOfAQuarantineByTheHostOfAServiceThatIsRestarting() {
+        swarm.runsOn("m3").poll();
+        swarm.removeTasks().addTask("m3", TaskState.SHUTDOWN, TaskState.SHUTDOWN);
+        assertThat(OwnManagerReport.statefulServices(swarm.poll().builder.world())
+                        .get("db")
+                        .hosts())
+                .containsExactly("host3");
+    }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.core.ServiceBuilder;
 import dev.holdfast.swarm.core.WorldBuilder;
+import dev.holdfast.swarm.core.cluster.AddressClash;
 import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.DuplicateAddress;
 import dev.holdfast.swarm.core.cluster.SwarmState;
@@ -21,6 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -28,28 +30,57 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** Host 1 leads the majority, host 3 has forced a new cluster, and host 4 is a worker. The task t1 is on host 1. */
 class DuplicateAddressTest {
-    private static final int NEVER = 120;
+    private static final int NEVER = 40;
 
     private final RecoveryFixture host = new RecoveryFixture();
-    private Set<String> seenHere = Set.of("t1");
+    private Map<String, String> seenHere = Map.of("t1", "web", "t9", "new");
+    private long otherEpoch = 1;
 
+    /** This side has the epoch 0, so the other one is newer with the epoch 1, and ties otherwise. */
     @ParameterizedTest
     @CsvSource(textBlock = """
-            # stateful, other leader, seconds, first action
-            false,      m3,           5,       START_SERVICE
-            false,      a3,           20,      START_SERVICE
-            true,       m3,           35,      PIN
-            true,       a3,           50,      PIN
+            # stateful, other owner, its epoch, its leader, seconds, first action
+            false,      api,         1,         m3,         20,      START_SERVICE
+            false,      api,         0,         m3,         0,       START_SERVICE
+            false,      api,         0,         a3,         20,      START_SERVICE
+            false,      db,          1,         m3,         0,       START_SERVICE
+            false,      new,         1,         m3,         20,      START_SERVICE
+            false,      ,            1,         m3,         0,       START_SERVICE
+            true,       api,         0,         m3,         90,      PIN
+            true,       db,          0,         m3,         0,       PIN
+            true,       db,          1,         m3,         20,      PIN
+            true,       new,         0,         m3,         0,       PIN
+            true,       ,            1,         m3,         0,       PIN
             """)
-    void sidesAndStatefulServicesTakeTurns(boolean stateful, String otherLeader, int seconds, Action action) {
+    void sidesTakeTurns(
+            boolean stateful, @Nullable String other, long epoch, String leader, int seconds, Action action) {
         ServiceBuilder web = RecoveryFixture.webService();
         host.web = (stateful ? web.withLocalData() : web).build();
-        split(otherLeader, /* signed= */ true);
+        host.otherServices = List.of(
+                new ServiceBuilder("api").build(),
+                new ServiceBuilder("db").withLocalData().build());
+        seenHere = other == null ? Map.of("t1", "web") : Map.of("t1", "web", "t9", other);
+        otherEpoch = epoch;
+        split(leader, /* signed= */ true);
 
-        assertThat(planAfter(seconds - 1)).isInstanceOf(Plan.Wait.class);
-        assertThat(planAfter(2))
+        if (seconds > 0) {
+            assertThat(planAfter(seconds - 1)).isInstanceOf(Plan.Wait.class);
+        }
+        assertThat(planAfter(1))
                 .isInstanceOfSatisfying(
                         Plan.Act.class, act -> assertThat(act.action()).isEqualTo(action));
+    }
+
+    @Test
+    void keepsWatchingDuplicateWhileOtherSideHasNoLeader() {
+        split("m3", /* signed= */ true);
+        host.builder
+                .runSeconds(2)
+                .receiveReports(new ManagerReportBuilder(3)
+                        .quarantine(Quarantine.Phase.ACTIVE)
+                        .build());
+        assertThat(host.builder.runSeconds(2).runRound().pollIntervals())
+                .containsKey(new Query.ListDuplicateAddresses().key());
     }
 
     static Stream<ServiceBuilder> servicesThatARestartWouldHarm() {
@@ -57,7 +88,8 @@ class DuplicateAddressTest {
                 RecoveryFixture.webService().replicas(ServiceBuilder.JOB),
                 RecoveryFixture.webService().withRestartPolicyNone(),
                 RecoveryFixture.webService().restartDelaySeconds(86_400),
-                RecoveryFixture.webService().updating());
+                RecoveryFixture.webService().updating(),
+                RecoveryFixture.webService().withLocalData().startFirst());
     }
 
     @ParameterizedTest
@@ -81,8 +113,9 @@ class DuplicateAddressTest {
         assertThat(planAfter(NEVER)).isEqualTo(Plan.nothingToDo());
         assertThat(HeartbeatFactory.create("a1", host.builder.world())
                         .containers()
-                        .duplicateAddressTasks())
-                .contains(Set.of("t1"));
+                        .addressClashes())
+                .contains(
+                        Set.of(new AddressClash("t1", Optional.of("new")), new AddressClash("t9", Optional.of("web"))));
     }
 
     @Test
@@ -105,7 +138,7 @@ class DuplicateAddressTest {
             4,                m2,              false
             """)
     void believesManagersAndTheTasksOwnHost(int reporter, String node, boolean restarts) {
-        seenHere = Set.of();
+        seenHere = Map.of();
         host.tasks.set(0, RecoveryFixture.webTask("t1").nodeId(node).build());
         split("m3", /* signed= */ true);
         Heartbeat usual = WorldBuilder.report(reporter, reporter == 4 ? SwarmState.WORKER : SwarmState.HAS_LEADER);
@@ -116,7 +149,7 @@ class DuplicateAddressTest {
                 /* unreadyTasks= */ Set.of(),
                 /* standaloneData= */ Optional.empty(),
                 /* volumes= */ Optional.empty(),
-                /* duplicateAddressTasks= */ Optional.of(Set.of("t1")));
+                /* addressClashes= */ Optional.of(Set.of(new AddressClash("t1", Optional.of("new")))));
         host.builder.receiveReports(
                 new Heartbeat(usual.agent(), false, usual.swarm(), containers, usual.healing(), usual.serving()));
 
@@ -137,7 +170,7 @@ class DuplicateAddressTest {
                 Optional.of("m3"),
                 Set.of("10.0.0.3"),
                 /* hasDiscardedState= */ false,
-                /* epoch= */ 1,
+                otherEpoch,
                 /* logEnd= */ Optional.empty(),
                 /* members= */ List.of(),
                 Optional.of(new ManagerReport.Side(otherLeader, Optional.empty(), Map.of())),
@@ -154,7 +187,7 @@ class DuplicateAddressTest {
                 })
                 .receiveReports(new ManagerReportBuilder(3)
                         .leader(otherLeader)
-                        .epoch(1)
+                        .epoch(otherEpoch)
                         .quarantine(Quarantine.Phase.ACTIVE)
                         .build());
     }

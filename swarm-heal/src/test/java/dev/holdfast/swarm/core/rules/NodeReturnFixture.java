@@ -72,7 +72,7 @@ public abstract class NodeReturnFixture {
                 /* unreadyTasks= */ Set.of(),
                 /* standaloneData= */ Optional.empty(),
                 /* volumes= */ Optional.empty(),
-                /* duplicateAddressTasks= */ Optional.empty());
+                /* addressClashes= */ Optional.empty());
         host.builder.receiveReports(
                 new Heartbeat("a4", false, worker.swarm(), containers, worker.healing(), worker.serving()));
         return host;

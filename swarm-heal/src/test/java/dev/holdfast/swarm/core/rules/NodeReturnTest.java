@@ -490,7 +490,7 @@ class NodeReturnTest extends NodeReturnFixture {
                 /* unreadyTasks= */ Set.of(),
                 /* standaloneData= */ Optional.empty(),
                 /* volumes= */ Optional.empty(),
-                /* duplicateAddressTasks= */ Optional.empty());
+                /* addressClashes= */ Optional.empty());
         return asksForDrain(WorldBuilder.report(4, SwarmState.WORKER), containers);
     }
 

@@ -88,7 +88,7 @@ class OtherSideReturnTest {
                 /* unreadyTasks= */ Set.of(),
                 /* standaloneData= */ Optional.empty(),
                 /* volumes= */ Optional.empty(),
-                /* duplicateAddressTasks= */ Optional.empty());
+                /* addressClashes= */ Optional.empty());
         host.builder.receiveReports(
                 new Heartbeat(worker.agent(), false, worker.swarm(), containers, worker.healing(), worker.serving()));
     }

@@ -568,7 +568,7 @@ class RecoveryTest {
                 /* unreadyTasks= */ Set.of(),
                 /* standaloneData= */ Optional.empty(),
                 /* volumes= */ Optional.empty(),
-                /* duplicateAddressTasks= */ Optional.empty());
+                /* addressClashes= */ Optional.empty());
         var healing = new Heartbeat.Healing(
                 RecoveryPolicy.GUARDED,
                 /* intent= */ Optional.empty(),
