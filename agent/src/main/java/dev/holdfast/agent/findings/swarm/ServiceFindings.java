@@ -145,9 +145,7 @@ public final class ServiceFindings {
     private static boolean runsAsJob(String name, World world) {
         return servicesNamed(name, world)
                 .filter(service -> service.ports().isEmpty())
-                .anyMatch(service -> service.mode() instanceof SwarmService.Mode.Job
-                        || service.oneShot()
-                        || service.template().periodic());
+                .anyMatch(SwarmService::runsAsJob);
     }
 
     /** Returns whether the service publishes a port through the ingress routing mesh. */

@@ -124,6 +124,11 @@ public record SwarmService(
         }
     }
 
+    /** Returns whether the service's tasks are meant to end, rather than to run all the time. */
+    public boolean runsAsJob() {
+        return mode instanceof Mode.Job || oneShot || template.periodic();
+    }
+
     /** Returns whether the service publishes the TCP port in host mode, whatever its target. */
     public boolean publishesInHostMode(int tcpPort) {
         return ports.stream().anyMatch(port -> port.isHostModeTcp() && port.port() == tcpPort);

@@ -50,7 +50,7 @@ public final class DuplicateAddressRule implements Rule {
         }
         List<Plan.Act> actions = findClashesByService(workload, world).keySet().stream()
                 .flatMap(id -> workload.findServiceById(id).stream())
-                .filter(service -> mayRestart(service, world))
+                .filter(service -> mayRestart(service, world) && !runsOnPausedNode(service, workload, world))
                 .map(service -> new Plan.Act(
                         new Operation.StartService(service.id()),
                         Reason.DUPLICATE_ADDRESS,
@@ -67,12 +67,17 @@ public final class DuplicateAddressRule implements Rule {
 
     /** A restart would run a job once more, resume a paused update, or start a second container on the same data. */
     private static boolean mayRestart(SwarmService service, World world) {
-        boolean isJob = service.mode() instanceof SwarmService.Mode.Job
-                || service.oneShot()
-                || service.template().periodic();
-        return !isJob
+        return !service.runsAsJob()
                 && !service.updating()
                 && !(service.template().startFirst() && RestartTurn.hasData(service.id(), world));
+    }
+
+    /** Swarm starts no task on a paused node, so a restart would move the service, or leave it down. */
+    private static boolean runsOnPausedNode(SwarmService service, Workload workload, World world) {
+        return workload.tasksOf(service).stream()
+                .filter(SwarmTask::isRunning)
+                .flatMap(task -> task.nodeId().flatMap(world::node).stream())
+                .anyMatch(node -> node.isReady() && !node.isActive());
     }
 
     /**

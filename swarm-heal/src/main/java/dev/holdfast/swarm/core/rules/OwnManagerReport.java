@@ -127,7 +127,7 @@ public final class OwnManagerReport {
                     && spec.replicas() > 0
                     && !PinCandidate.isEntryPoint(spec.id(), world.workload().orElseThrow())) {
                 // A conflict over two copies of the data must not end because one of the two tasks is restarting.
-                Stream<String> nodes = service.runningOn().isEmpty()
+                Stream<String> nodes = service.runningOn().isEmpty() && !spec.runsAsJob()
                         ? readyNodes.stream()
                                 .filter(node ->
                                         taskMap.dataNodesOf(service).current().contains(taskMap.hostOf(node)))

@@ -328,13 +328,14 @@ class LostHostPinsTest extends LostHostFixture {
                 .isEqualTo(isCompared);
     }
 
-    @Test
-    void comparesSidesOfAQuarantineByTheHostOfAServiceThatIsRestarting() {
+    @ParameterizedTest
+    @CsvSource({"false, host3", "true, ''"})
+    void comparesSidesOfAQuarantineByTheLastHostOfAnIdleServiceButNotOfAJob(boolean isJob, String hosts) {
+        swarm.oneShot = isJob;
         swarm.runsOn("m3").poll();
         swarm.removeTasks().addTask("m3", TaskState.SHUTDOWN, TaskState.SHUTDOWN);
-        assertThat(OwnManagerReport.statefulServices(swarm.poll().builder.world())
-                        .get("db")
-                        .hosts())
-                .containsExactly("host3");
+        var replicas =
+                OwnManagerReport.statefulServices(swarm.poll().builder.world()).get("db");
+        assertThat(String.join(" ", replicas.hosts())).isEqualTo(hosts);
     }
 }

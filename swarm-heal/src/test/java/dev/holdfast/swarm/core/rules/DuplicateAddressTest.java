@@ -2,10 +2,12 @@ package dev.holdfast.swarm.core.rules;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.swarm.core.NodeBuilder;
 import dev.holdfast.swarm.core.ServiceBuilder;
 import dev.holdfast.swarm.core.WorldBuilder;
 import dev.holdfast.swarm.core.cluster.AddressClash;
 import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.Availability;
 import dev.holdfast.swarm.core.cluster.DuplicateAddress;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.config.RecoveryPolicy;
@@ -97,6 +99,14 @@ class DuplicateAddressTest {
     void leavesServiceAlone(ServiceBuilder service) {
         host.web = service.build();
         split("m3", /* signed= */ true);
+        assertThat(planAfter(NEVER)).isEqualTo(Plan.nothingToDo());
+    }
+
+    @Test
+    void leavesServiceOnPausedNodeAlone() {
+        host.tasks.set(0, RecoveryFixture.webTask("t1").nodeId("m4").build());
+        split("m3", /* signed= */ true);
+        host.putNode(new NodeBuilder(4).availability(Availability.PAUSE).build());
         assertThat(planAfter(NEVER)).isEqualTo(Plan.nothingToDo());
     }
 
