@@ -7,6 +7,7 @@ import dev.holdfast.swarm.core.cluster.RecoveryLosses;
 import dev.holdfast.swarm.core.gate.Round;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Operation;
+import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.recovery.Recovery;
@@ -273,8 +274,15 @@ final class OperationEvents {
                     default ->
                         isHoldForRecovery(entry)
                                 ? text.and("This keeps new tasks from starting until the old ones have stopped.")
-                                : text.because(entry.act().reason().text());
+                                : text.because(describeReason(entry.act()));
                 });
+    }
+
+    /** Names both owners of a duplicate address, because an operator may have to check them for misplaced data. */
+    private static String describeReason(Plan.Act act) {
+        return act.reason() == Reason.DUPLICATE_ADDRESS
+                ? act.explanation()
+                : act.reason().text();
     }
 
     /** All steps of a recovery share one reason, which explains the restart of Docker but not a pause or a drain. */
@@ -291,7 +299,7 @@ final class OperationEvents {
             case Operation.RestartDocker _ -> Optional.of("restarted Docker");
             case Operation.StopContainer _ -> Optional.of("stopped the container " + subject);
             case Operation.StartContainer _ -> Optional.of("started the container " + subject);
-            case Operation.StartService _ -> Optional.of("started the service " + subject);
+            case Operation.StartService _ -> Optional.of("restarted the service " + subject);
             // A requeue adds a constraint and then removes it again. Only the first of the two operations is shown.
             case Operation.Requeue requeue ->
                 Optional.of("made Swarm reschedule " + subject).filter(_ -> requeue.add());

@@ -151,7 +151,8 @@ public enum Reason implements LabeledEnum {
     OVERLAY_PARTITIONED("a node is isolated from the overlay networks until its Docker daemon is restarted"),
     STOPPED_BY_FORCE("the recovery stopped a service whose restart policy does not start it again"),
     SERVICE_DNS_LOST("a service's name has not resolved to any of its tasks since Docker restarted"),
-    DUPLICATE_ADDRESS("the other side of a split-brain has assigned the overlay IP address of a task too"),
+    DUPLICATE_ADDRESS(
+            "the two sides of a split-brain have assigned the same overlay IP address, so requests may have reached the wrong service"),
     TASK_STUCK_PENDING("a task is stuck in the pending state although its node has returned"),
     TASKS_REQUEUED("the temporary constraint that made Swarm schedule a pending task is no longer needed"),
     /** A standalone container is restored to the state that it had before Docker restarted. */

@@ -1,6 +1,7 @@
 package dev.holdfast.swarm.core.recovery;
 
 import dev.holdfast.swarm.core.cluster.AddressClash;
+import dev.holdfast.swarm.core.cluster.Excerpt;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmState;
@@ -48,14 +49,15 @@ public final class DuplicateAddressRule implements Rule {
         if (workload == null || RivalLeaders.findProven(world).isEmpty() || Recovery.isInProgress(world)) {
             return Plan.nothingToDo();
         }
-        List<Plan.Act> actions = findClashesByService(workload, world).keySet().stream()
+        Map<String, List<AddressClash>> clashes = findClashesByService(workload, world);
+        List<Plan.Act> actions = clashes.keySet().stream()
                 .flatMap(id -> workload.findServiceById(id).stream())
                 .filter(service -> mayRestart(service, world) && !runsOnPausedNode(service, workload, world))
                 .map(service -> new Plan.Act(
                         new Operation.StartService(service.id()),
                         Reason.DUPLICATE_ADDRESS,
                         RequiredPolicy.AT_LEAST_MANUAL,
-                        service.name()))
+                        nameOwners(service, clashes.getOrDefault(service.id(), List.of()))))
                 // A restart that would be refused must not hold up the other services.
                 .sorted(Comparator.comparing((Plan.Act act) ->
                                 DataSafety.checkAction(act, world).orElse(act) instanceof Plan.Refuse)
@@ -63,6 +65,14 @@ public final class DuplicateAddressRule implements Rule {
                         .thenComparing(Plan.Act::subject))
                 .toList();
         return Rule.firstWithinLimit(actions, world);
+    }
+
+    private static String nameOwners(SwarmService service, List<AddressClash> clashes) {
+        Stream<String> rivals =
+                clashes.stream().flatMap(clash -> clash.rival().stream()).sorted();
+        return Excerpt.join(
+                " and ",
+                Stream.concat(Stream.of(service.name()), rivals).distinct().toList());
     }
 
     /** A restart would run a job once more, resume a paused update, or start a second container on the same data. */

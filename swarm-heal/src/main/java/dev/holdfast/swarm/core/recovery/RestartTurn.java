@@ -36,12 +36,14 @@ enum RestartTurn {
             return FIRST;
         }
         boolean hasData = hasData(serviceId, world);
-        // A service that only the other side has counts as one of the same kind.
-        boolean isOtherKind = clash.rival()
-                .flatMap(workload::findService)
-                .filter(rival -> hasData(rival.id(), world) != hasData)
-                .isPresent();
-        if (isOtherKind) {
+        String rival = clash.rival().get();
+        // This side does not know a service that was created on the other.
+        boolean rivalHasData = workload.findService(rival)
+                .map(service -> hasData(service.id(), world))
+                .orElseGet(() -> RivalLeaders.findProven(world).stream()
+                        .flatMap(report -> report.side().stream())
+                        .anyMatch(side -> side.stateful().containsKey(rival)));
+        if (rivalHasData != hasData) {
             return hasData ? LAST : FIRST;
         }
         return RivalLeaders.isOwnSideNewest(world) ? FIRST : SECOND;

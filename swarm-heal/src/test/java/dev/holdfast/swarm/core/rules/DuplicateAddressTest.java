@@ -51,7 +51,8 @@ class DuplicateAddressTest {
             true,       api,         0,         m3,         90,      PIN
             true,       db,          0,         m3,         0,       PIN
             true,       db,          1,         m3,         20,      PIN
-            true,       new,         0,         m3,         0,       PIN
+            true,       new,         0,         m3,         90,      PIN
+            true,       new-db,      0,         m3,         0,       PIN
             true,       ,            1,         m3,         0,       PIN
             """)
     void sidesTakeTurns(
@@ -183,7 +184,10 @@ class DuplicateAddressTest {
                 otherEpoch,
                 /* logEnd= */ Optional.empty(),
                 /* members= */ List.of(),
-                Optional.of(new ManagerReport.Side(otherLeader, Optional.empty(), Map.of())),
+                Optional.of(new ManagerReport.Side(
+                        otherLeader,
+                        Optional.empty(),
+                        Map.of("new-db", new ManagerReport.Replicas(1, Set.of("host3"))))),
                 List.of(fork),
                 /* decision= */ Optional.empty());
         host.builder
