@@ -147,16 +147,17 @@ class SignedAdvertisementsTest {
         Host a = lab.host("a");
         Host b = lab.host("b");
         Host c = lab.host("c");
-        String keepalivedConf = Router.of(mode, 150, a, c)
+        // The backups take over half a second apart, so that a busy machine does not change their order.
+        String keepalivedConf = new Router(mode, 150, List.of(a, c), 1000)
                 .keepalived(b)
                 .replace(
                         "virtual_ipaddress {",
                         "auth_hmac {\n key 3 %s\n active_key 3\n }\n virtual_ipaddress {".formatted(ONE));
         AgentProcess first = AgentProcess.start(
-                a, Router.of(mode, 200, b, c).holdfast(a, "authentication { " + key(3, ONE) + " }", ""));
+                a, new Router(mode, 200, List.of(b, c), 1000).holdfast(a, "authentication { " + key(3, ONE) + " }", ""));
         Keepalived.start(b, keepalivedConf);
         AgentProcess last = AgentProcess.start(
-                c, Router.of(mode, 100, a, b).holdfast(c, "authentication { " + key(3, ONE) + " }", ""));
+                c, new Router(mode, 20, List.of(a, b), 1000).holdfast(c, "authentication { " + key(3, ONE) + " }", ""));
         lab.awaitSoleOwner(a, Router.VIP, LIMIT);
         last.awaitVrrpState("VI_1", "BACKUP", LIMIT);
 

@@ -478,10 +478,12 @@ class EngineOnHostsTest extends TwoEngines {
 
         // A block expires by itself, so repeat the flood until an advertisement has provably arrived during one.
         await().atMost(Duration.ofSeconds(100)).untilAsserted(() -> {
-            floodUntilMostIsDropped(two, "10.77.0.13");
+            // On a busy machine, a longer flood would outlast the block that it causes.
+            floodFrom("10.77.0.13", 2 * FloodLimiter.MAX_PER_SECOND);
             // Once an advertisement has been read, so have the packets that were queued before it.
             awaitAdvertisement(two);
             long rejected = countFloodPackets(two);
+            assertThat(rejected).isGreaterThanOrEqualTo(FloodLimiter.MAX_PER_SECOND);
             floodFrom("10.77.0.13", 1);
             awaitAdvertisement(two);
             assertThat(countFloodPackets(two)).isEqualTo(rejected);
