@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.swarm.core.gate.Gate;
 import dev.holdfast.swarm.core.plan.Action;
+import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.simulation.SimulatedAgent.Setup;
 import java.io.IOException;
 import java.io.InputStream;
@@ -248,6 +249,8 @@ class SwarmSimulationTest {
         assertThat(safeguardCases().map(SafeguardCase::safeguard).distinct())
                 .containsExactlyElementsOf(Setup.safeguards()
                         .filter(name -> !name.equals(Gate.Check.JOURNAL.name()) && !name.equals("CanQuarantine"))
+                        // The simulation has no overlay addresses. LosslessPartitionSoakTest covers this rule.
+                        .filter(name -> !name.equals(Rules.DUPLICATE_ADDRESS.name()))
                         .toList());
     }
 
