@@ -154,7 +154,8 @@ class SignedAdvertisementsTest {
                         "virtual_ipaddress {",
                         "auth_hmac {\n key 3 %s\n active_key 3\n }\n virtual_ipaddress {".formatted(ONE));
         AgentProcess first = AgentProcess.start(
-                a, new Router(mode, 200, List.of(b, c), 1000).holdfast(a, "authentication { " + key(3, ONE) + " }", ""));
+                a,
+                new Router(mode, 200, List.of(b, c), 1000).holdfast(a, "authentication { " + key(3, ONE) + " }", ""));
         Keepalived.start(b, keepalivedConf);
         AgentProcess last = AgentProcess.start(
                 c, new Router(mode, 20, List.of(a, b), 1000).holdfast(c, "authentication { " + key(3, ONE) + " }", ""));

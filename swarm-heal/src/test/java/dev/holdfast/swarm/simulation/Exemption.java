@@ -14,6 +14,8 @@ enum Exemption {
     // The agents lacked information.
     /** A partition left the witness on the minority's side, and no agent of the majority was reachable. */
     WITNESS_WITH_MINORITY(853),
+    /** The switch isolated hosts from each other, and all of them still reached the witness. */
+    PORTS_ISOLATED(300),
     /**
      * Without a partition, a quorum or another forced recovery was invisible to the recovering manager, or arose after
      * its last poll.

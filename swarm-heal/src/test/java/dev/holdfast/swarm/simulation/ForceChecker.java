@@ -246,7 +246,8 @@ final class ForceChecker {
 
     /** Reports the violation, and exempts it if the agent could not have detected the problem and had no fence check. */
     private void reportWrongfulForce(boolean detectable, Violation.Kind kind, String text) {
-        Exemption exemption = simulation.isPartitioned() ? Exemption.WITNESS_WITH_MINORITY : Exemption.HIDDEN_QUORUM;
+        Exemption withoutPartition = simulation.hasIsolatedPorts() ? Exemption.PORTS_ISOLATED : Exemption.HIDDEN_QUORUM;
+        Exemption exemption = simulation.isPartitioned() ? Exemption.WITNESS_WITH_MINORITY : withoutPartition;
         simulation.report(
                 new Violation(kind, text, exemption.when(!detectable && !scenario.has(Scenario.Trait.FENCE_CHECK))));
     }

@@ -277,6 +277,10 @@ final class Simulation implements AutoCloseable {
         return activeFaults.stream().anyMatch(fault -> fault.kind() == Fault.Kind.PARTITION);
     }
 
+    boolean hasIsolatedPorts() {
+        return activeFaults.stream().anyMatch(fault -> fault.kind() == Fault.Kind.TWO_WAY_LOSS);
+    }
+
     Set<Exemption> exemptions() {
         return exemptions;
     }

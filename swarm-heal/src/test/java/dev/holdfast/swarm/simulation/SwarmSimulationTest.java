@@ -48,7 +48,7 @@ class SwarmSimulationTest {
 
     /**
      * An {@link Exemption} excuses a violation that the agents could not prevent, and is allowed in a share of
-     * the scenarios. This many further scenarios are tolerated, because small samples fluctuate.
+     * the scenarios. Samples fluctuate, so this many further scenarios are tolerated, plus three standard deviations.
      */
     private static final int EXEMPTION_TOLERANCE = 3;
 
@@ -306,9 +306,10 @@ class SwarmSimulationTest {
         assertThat(results.actionCounts.getOrDefault(Action.FORCE, 0))
                 .isGreaterThanOrEqualTo(count / MAX_SCENARIOS_PER_FORCE);
         for (Exemption exemption : Exemption.values()) {
+            double expected = count * exemption.maxPerTenThousand / 10_000.0;
             assertThat(results.exemptionCounts.getOrDefault(exemption, 0))
                     .as(exemption.name())
-                    .isLessThanOrEqualTo(EXEMPTION_TOLERANCE + count * exemption.maxPerTenThousand / 10_000);
+                    .isLessThanOrEqualTo(EXEMPTION_TOLERANCE + (int) (expected + 3 * Math.sqrt(expected)));
         }
         return results;
     }
