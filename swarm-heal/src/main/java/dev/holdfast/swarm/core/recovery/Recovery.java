@@ -336,11 +336,14 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
     }
 
     /**
-     * Returns the pins that were planned before the forced recovery and have not been added yet. Once the agent has
-     * begun to unpin services, the plan is obsolete.
+     * Returns the pins that were planned before the forced recovery and have not been added yet. The watchdog's
+     * pins are not in the journal, so the plan is obsolete once the agent has restarted Docker, which waits for the
+     * pins, or has begun to unpin services.
      */
     List<ServicePin> outstandingPins() {
-        List<ServicePin> pins = new ArrayList<>(hasTried(Action.UNPIN) ? List.of() : force.pins());
+        boolean isObsolete =
+                hasTried(Action.UNPIN) || !done(Action.RESTART_DOCKER).isEmpty();
+        List<ServicePin> pins = new ArrayList<>(isObsolete ? List.of() : force.pins());
         done(Action.PIN).stream()
                 .flatMap(step -> step.operation().pins().stream())
                 .forEach(added -> pins.removeIf(pin -> pin.serviceId().equals(added.serviceId())));

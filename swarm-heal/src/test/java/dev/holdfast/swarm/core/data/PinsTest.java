@@ -11,12 +11,18 @@ import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.peer.PeerRequest;
+import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
+import dev.holdfast.swarm.core.plan.RequiredPolicy;
 import dev.holdfast.swarm.core.plan.Result;
+import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.queries.Query;
 import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -94,6 +100,23 @@ class PinsTest {
         swarm.nodes.set(1, NodeBuilder.leader(2));
         swarm.runsOn("m2").poll();
         assertThat(swarm.describePlan(Rules.PIN)).isEqualTo("pin db on host2");
+    }
+
+    @Test
+    void doesNotRestorePinOfWatchdogThatAnotherManagerHasRemoved() {
+        swarm.runsOn("m1")
+                .poll()
+                .loseLeader()
+                .force(Result.SUCCESS)
+                .pinnedTo("host1")
+                .poll();
+        var restart = new Operation.RestartDocker(Set.of(), List.of(), /* daemonRunId= */ Optional.empty());
+        swarm.builder.recordAction(new Plan.Act(restart, Reason.RECOVERING, RequiredPolicy.ANY), Result.SUCCESS);
+        swarm.poll().advanceSeconds(360);
+
+        swarm.redeploy().poll();
+
+        assertThat(swarm.describePlan(Rules.PIN)).isEmpty();
     }
 
     @Test
