@@ -54,6 +54,10 @@ final class RestartHold {
 
     /** Returns whether the node is under this hold, and a restart of its Docker would not stop any task. */
     static boolean isCleared(SwarmNode node, World world) {
+        // During a split-brain, a node that is Down on this side may be running tasks for the other.
+        if (!node.isReady() && RivalLeaders.areReported(world)) {
+            return false;
+        }
         return find(node, world)
                         .filter(hold -> !hold.isExpired(world.now()) && hold.isInEffectOn(node))
                         .isPresent()
