@@ -258,7 +258,8 @@ class CheckProbeTest {
             track(http("https://127.0.0.1:" + server.getAddress().getPort() + "/", 200, 399, verify), LONG_TIMEOUT);
             awaitState(expected);
             if (verify) {
-                assertThat(detail()).contains("certification path");
+                // On a busy machine, the first check can time out while the trusted certificates are loaded.
+                await().untilAsserted(() -> assertThat(detail()).contains("certification path"));
             }
         } finally {
             server.stop(0);
