@@ -4,6 +4,7 @@
 # Each attack gets a twelfth of the time, because there are twelve, including the one that combines all others.
 soak_attack() {
   local seconds=$(($1 * 5)) log=$soak_logs/attack.log table=$root/lab/target/attack.md status=0 ran
+  tools cyclictest:rt-tests
   say "dev: building Holdfast"
   build
   say "dev: running each attack for $seconds s; results are written to ${table#"$root"/}"

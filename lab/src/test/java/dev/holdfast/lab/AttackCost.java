@@ -11,12 +11,14 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 
 /**
  * The measured impact of an attack on the agent that it targets.
  *
  * @param advertisements the number of advertisements that the agent sent
  * @param longestGap the longest time between two advertisements
+ * @param machineStall the longest time for which the machine itself stalled, if that was measured
  * @param megabytes the peak resident memory
  * @param processors the average number of cores that the agent used
  * @param slowestAnswer the slowest response from {@code /healthz}
@@ -27,6 +29,7 @@ import java.util.Locale;
 record AttackCost(
         long advertisements,
         Duration longestGap,
+        Optional<Duration> machineStall,
         long megabytes,
         double processors,
         Duration slowestAnswer,
@@ -40,11 +43,12 @@ record AttackCost(
     private static final double TICKS_PER_SECOND = 100;
 
     /** Measures the agent, which must be MASTER, from the first packet of the attack, while its code is still cold. */
-    static AttackCost of(Lab lab, AgentProcess agent, Runnable beginAttack, Duration length) {
+    static AttackCost of(Lab lab, AgentProcess agent, Runnable beginAttack, Duration length, boolean withStalls) {
         int linesBefore = agent.process().lines().size();
         long megabytes = 0;
         long slowest = 0;
         int unanswered = 0;
+        Optional<StallMeter> stalls = withStalls ? Optional.of(new StallMeter(agent.host())) : Optional.empty();
         try (Sniffer sniffer = lab.sniffAdvertisementsOf(agent.host())) {
             waitFor("an advertisement before the attack")
                     .until(() -> !sniffer.advertisements().isEmpty());
@@ -76,6 +80,7 @@ record AttackCost(
             return new AttackCost(
                     times.size(),
                     gap,
+                    stalls.map(StallMeter::stop),
                     megabytes,
                     processors,
                     Duration.ofNanos(slowest),
@@ -87,7 +92,15 @@ record AttackCost(
 
     AttackCost withReconnectTime(Duration after) {
         return new AttackCost(
-                advertisements, longestGap, megabytes, processors, slowestAnswer, unanswered, logLines, after);
+                advertisements,
+                longestGap,
+                machineStall,
+                megabytes,
+                processors,
+                slowestAnswer,
+                unanswered,
+                logLines,
+                after);
     }
 
     /** Asserts that the agent kept responding, with bounded memory and logging. */
@@ -141,9 +154,12 @@ record AttackCost(
     public String toString() {
         return String.format(
                 Locale.ROOT,
-                "%d advertisements, gap %d ms, %d MB, %.2f processors, slowest answer %d ms, %d unanswered, %d lines of log, back after %d ms",
+                "%d advertisements, gap %d ms%s, %d MB, %.2f processors, slowest answer %d ms, %d unanswered, %d lines of log, back after %d ms",
                 advertisements,
                 longestGap.toMillis(),
+                machineStall
+                        .map(stall -> " (the machine stalled for " + stall.toMillis() + " ms)")
+                        .orElse(""),
                 megabytes,
                 processors,
                 slowestAnswer.toMillis(),

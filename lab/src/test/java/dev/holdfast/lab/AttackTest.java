@@ -43,8 +43,9 @@ class AttackTest {
     private static final Duration LENGTH = Duration.ofSeconds(Long.getLong("holdfast.attack.seconds", 10));
 
     /**
-     * The longest allowed gap between advertisements, which are due every 100 ms. It only applies to the measurements of
-     * {@code ./dev soak attack}. The regular test checks that no failover happens.
+     * The longest allowed gap between advertisements, which are due every 100 ms, without the time for which the
+     * machine itself stalled. It only applies to the measurements of {@code ./dev soak attack}. The regular test checks
+     * that no failover happens.
      */
     private static final Duration LONGEST_GAP = Duration.ofMillis(150);
 
@@ -175,7 +176,9 @@ class AttackTest {
             Files.writeString(Path.of(table), cost.row(name), StandardOpenOption.CREATE, StandardOpenOption.APPEND);
         }
         cost.assertAcceptable();
-        assertThat(cost.longestGap()).as("%s", cost).isLessThan(LONGEST_GAP);
+        assertThat(cost.longestGap().minus(cost.machineStall().orElseThrow()))
+                .as("%s", cost)
+                .isLessThan(LONGEST_GAP);
     }
 
     private static AttackCost attack(Lab lab, Set<Attack> attacks, boolean alone) {
@@ -194,7 +197,7 @@ class AttackTest {
                 Attacker third = new Attacker(a, alone)) {
             Scene scene =
                     new Scene(agent, other, first, second, third, agent.status().at("/instances/0"));
-            cost = AttackCost.of(lab, agent, () -> attacks.forEach(attack -> begin(attack, scene)), LENGTH);
+            cost = AttackCost.of(lab, agent, () -> attacks.forEach(attack -> begin(attack, scene)), LENGTH, alone);
             assertThat(other.process().linesFrom(lines))
                     .noneMatch(line -> line.text().contains("Entering MASTER"));
             assertThat(lab.ownersOf(Router.VIP)).containsExactly(a);
