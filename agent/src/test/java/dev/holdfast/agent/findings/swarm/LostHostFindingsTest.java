@@ -4,6 +4,7 @@ import static dev.holdfast.agent.findings.swarm.DataFindingsTest.findingText;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.holdfast.agent.findings.FindingCode;
+import dev.holdfast.swarm.core.NodeBuilder;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.data.LostHostFixture;
@@ -35,5 +36,25 @@ class LostHostFindingsTest extends LostHostFixture {
         loseHost3().applyPin().advanceSeconds(60).redeploy().poll();
         replaceTask("m2", TaskState.RUNNING).poll().advanceSeconds(seconds);
         assertThat(findingText(swarm, FindingCode.DATA_LEFT_BEHIND)).contains("moved to host2");
+    }
+
+    /** Swarm has assigned the task before the pin took effect, and it starts while there is no leader. */
+    @ParameterizedTest
+    @CsvSource({"REJECTED, true", "SHUTDOWN, true", "REJECTED, false", "SHUTDOWN, false"})
+    void reportsAStartElsewhereThatOnlyTheAgentThereHasSeen(TaskState listedState, boolean hasStarted) {
+        loseHost3().applyPin().advanceSeconds(60);
+        swarm.addTask("m2", TaskState.SHUTDOWN, listedState);
+        if (hasStarted) {
+            reportContainers(2, "db");
+        }
+        reportContainers(2).advanceSeconds(60);
+        assertThat(findingText(swarm, FindingCode.DATA_HOST_UNAVAILABLE)).contains("host3");
+
+        swarm.nodes.set(2, NodeBuilder.manager(3));
+        swarm.addTask("m3", TaskState.RUNNING, TaskState.RUNNING);
+        reportContainers(3, "db").advanceSeconds(16);
+        assertThat(findingText(swarm, FindingCode.DATA_LEFT_BEHIND)
+                        .contains("The data that it wrote in the meantime is in a volume on host2"))
+                .isEqualTo(hasStarted);
     }
 }

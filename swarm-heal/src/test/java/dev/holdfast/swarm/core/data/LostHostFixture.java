@@ -41,6 +41,12 @@ public abstract class LostHostFixture {
         return replaceTask(/* nodeId= */ null, TaskState.PENDING).poll();
     }
 
+    /** Makes the host's agent report containers of these services with local data, and lists the tasks again. */
+    protected DataFixture reportContainers(int hostNumber, String... services) {
+        return swarm.managerReports(hostNumber, SwarmState.HAS_LEADER, LONG, Optional.of(Set.of(services)))
+                .poll();
+    }
+
     /** Loses host3 while db has a temporary or a permanent pin, and then restarts the agent. */
     protected void loseHost3OfPinnedService(String pin, int port) {
         swarm.ports.add(new SwarmService.PublishedPort("tcp", port, /* ingress= */ true));
