@@ -140,9 +140,10 @@ record AttackCost(
     String row(String attack) {
         return String.format(
                 Locale.ROOT,
-                "| %s | %d ms | %d MB | %.2f | %d ms | %d | %.1f s |%n",
+                "| %s | %d ms | %d ms | %d MB | %.2f | %d ms | %d | %.1f s |%n",
                 attack,
                 longestGap.toMillis(),
+                machineStall.orElseThrow().toMillis(),
                 megabytes,
                 processors,
                 slowestAnswer.toMillis(),

@@ -6,7 +6,7 @@ import java.util.regex.Pattern;
 
 /**
  * Measures how long the machine itself stalls, for example because a hypervisor takes a core away. It wakes a thread on
- * each core at the highest real-time priority, which no agent can delay.
+ * each core at the highest real-time priority, so it does not wait for the agent's threads.
  */
 final class StallMeter {
     private static final Pattern LONGEST_DELAY = Pattern.compile("Max: *(\\d+)");

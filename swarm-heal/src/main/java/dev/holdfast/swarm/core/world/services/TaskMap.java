@@ -264,10 +264,9 @@ public record TaskMap(
         if (isPoll && withNewNodes.equals(this)) {
             return this;
         }
-        Map<String, Map<String, DataLocation>> reports = withNewNodes.dataLocations(world);
-        List<Service> newServices = withNewNodes.buildServices(workload, snapshot, reports, world);
+        List<Service> newServices = withNewNodes.buildServices(workload, snapshot, world);
         Map<String, DataNodes> newDataNodes = new TreeMap<>(dataNodesOfRemovedServices(workload));
-        newDataNodes.putAll(buildDataNodes(workload, newServices, reports, withNewNodes));
+        newDataNodes.putAll(buildDataNodes(workload, newServices, withNewNodes));
         TaskMap next = new TaskMap(snapshot.nodeId(), newNodes, newServices, new LinkedHashMap<>(newDataNodes));
         return next.equals(this) ? this : next;
     }
@@ -312,10 +311,10 @@ public record TaskMap(
     }
 
     /** Builds the new services. It is called on a map that has the new nodes, but still the previous services. */
-    private List<Service> buildServices(
-            Workload workload, SwarmSnapshot snapshot, Map<String, Map<String, DataLocation>> reports, World world) {
+    private List<Service> buildServices(Workload workload, SwarmSnapshot snapshot, World world) {
         Placements placements = Placements.of(workload, snapshot.nodes());
         Map<String, Set<String>> eligibleNodesById = placements.eligibleNodes();
+        Map<String, Map<String, DataLocation>> reports = dataLocations(world);
         Map<String, Service> previousById = new HashMap<>();
         services.forEach(service -> previousById.put(service.spec().id(), service));
         boolean thisNodeIsActive = snapshot.self().filter(SwarmNode::isActive).isPresent();
@@ -467,11 +466,7 @@ public record TaskMap(
     }
 
     /** Returns the updated data nodes of each replicated service with local data. */
-    private Map<String, DataNodes> buildDataNodes(
-            Workload workload,
-            List<Service> newServices,
-            Map<String, Map<String, DataLocation>> reports,
-            TaskMap withNewNodes) {
+    private Map<String, DataNodes> buildDataNodes(Workload workload, List<Service> newServices, TaskMap withNewNodes) {
         Map<String, Boolean> hasLocalDataById = new HashMap<>();
         for (Service service : newServices) {
             hasLocalDataById.put(service.spec().id(), service.spec().localData());
@@ -492,27 +487,11 @@ public record TaskMap(
                                 spec,
                                 workload.tasksOf(spec).stream()
                                         .filter(task -> task.isOnAnyOf(withNewNodes.nodes.keySet()))
-                                        .map(task -> withUnlistedStart(task, spec, reports))
                                         .toList(),
                                 task -> withNewNodes.hostOf(task.nodeId().orElseThrow())));
             }
         }
         return result;
-    }
-
-    /**
-     * Marks a task as running if a pin has ended it, but its host still reports the container. The leader may never list
-     * it as running: the task can start while there is no leader, and the next one then ends it before it hears of that.
-     */
-    private static SwarmTask withUnlistedStart(
-            SwarmTask task, SwarmService spec, Map<String, Map<String, DataLocation>> reports) {
-        boolean isStillRunning = spec.isPinned()
-                && !task.isWanted()
-                && task.nodeId()
-                        .map(reports::get)
-                        .map(report -> report.get(spec.id()))
-                        .isPresent();
-        return isStillRunning ? task.withState(TaskState.RUNNING) : task;
     }
 
     /**
