@@ -73,7 +73,7 @@ final class PlacementFindings {
     /** Returns whether the service is stopped, and constrained to the host with its original data. */
     private static boolean isWaitingToMoveBack(TaskMap.Service service, TaskMap taskMap) {
         List<String> formerHosts = taskMap.dataNodesOf(service).former();
-        return formerHosts.size() == 1
+        return !formerHosts.isEmpty()
                 && !taskMap.isRunning(service)
                 && isConstrainedTo(service.spec(), formerHosts.getFirst());
     }
@@ -127,7 +127,7 @@ final class PlacementFindings {
                     "stayConstraint", taskMap.constraintFor(dataHosts.current().getFirst()));
         }
         if (dataHosts.returned()) {
-            // The service is back with its original data, but has written to another host's volume meanwhile.
+            // The service stays with its original data, but has also written to another host's volume.
             return finding.with("returned", true);
         }
         String dataHost = dataHosts.former().getFirst();

@@ -211,7 +211,7 @@ class PlacementFindingsTest {
     void reportsDataWrittenUnderSupersededLeader() {
         swarm.runsOn("m2").poll().runsOn("m3").poll();
         assertThat(findingText(swarm, FindingCode.DATA_LEFT_BEHIND))
-                .contains("back with its data on host3", "in a volume on host2")
+                .contains("original data is on host3", "in a volume on host2")
                 .doesNotContain("==host2");
     }
 

@@ -249,10 +249,15 @@ public record World(
 
     /** Corrects a part of the workload as {@link #workloadWithHealth} does. */
     public Workload withHealth(Workload workload) {
+        return workload.withStartingTasks(unreadyTaskIds());
+    }
+
+    /** Returns the tasks whose containers are not passing their health check, according to the agent on their host. */
+    public Set<String> unreadyTaskIds() {
         Set<String> unready = new HashSet<>(TaskContainer.unreadyTaskIds(containers()));
         peerReports(HEALTH_REPORT_MAX_AGE)
                 .forEach(report -> unready.addAll(report.containers().unreadyTasks()));
-        return workload.withStartingTasks(unready);
+        return unready;
     }
 
     /** Returns the service containers on this host, or an empty list if Docker has not listed them. */

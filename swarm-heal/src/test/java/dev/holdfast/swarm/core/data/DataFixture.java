@@ -31,6 +31,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -69,6 +70,7 @@ public final class DataFixture {
     public final List<SwarmTask> tasks = new ArrayList<>();
     public final List<SwarmService.PublishedPort> ports = new ArrayList<>();
     public String serviceId = "db";
+    public final Set<String> unreadyTasks = new HashSet<>();
     public int replicas = 1;
     public boolean localVolume = true;
     public boolean sharedStorage;
@@ -105,6 +107,10 @@ public final class DataFixture {
     /** Adds a task of db's first replica that is newer than all existing tasks. */
     public DataFixture addTask(String nodeId, TaskState desired, TaskState state) {
         return addTaskInSlot(1, nodeId, desired, state);
+    }
+
+    public String lastTaskId() {
+        return tasks.getLast().id();
     }
 
     private DataFixture addTaskInSlot(int slot, String nodeId, TaskState desired, TaskState state) {
@@ -257,7 +263,7 @@ public final class DataFixture {
                         statefulServices.map(
                                 ids -> ids.stream().collect(Collectors.toMap(id -> id, _ -> DataLocation.LOCAL))),
                         Set.of(),
-                        /* unreadyTasks= */ Set.of(),
+                        Set.copyOf(unreadyTasks),
                         /* standaloneData= */ Optional.empty(),
                         /* volumes= */ Optional.empty(),
                         /* addressClashes= */ Optional.empty()),

@@ -7,12 +7,14 @@ import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.SequencedSet;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.BinaryOperator;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The nodes that hold local data (volumes or bind mounts) of one service, inferred from where its tasks have run.
@@ -24,8 +26,8 @@ import java.util.stream.Collectors;
  * result is {@code current=[A], former=[B], returned=true}.
  *
  * @param current the hosts where the tasks last ran, sorted. The newest task may be elsewhere, with an empty volume
- * @param former the hosts where the service ran before it was moved, earliest first
- * @param returned whether the latest move brought the service back to the earliest of these hosts
+ * @param former the other hosts where the service has left data. The one with the original data comes first
+ * @param returned whether the original data is on the current hosts instead
  */
 public record DataNodes(List<String> current, List<String> former, boolean returned) {
 
@@ -50,22 +52,23 @@ public record DataNodes(List<String> current, List<String> former, boolean retur
     /** Returns the data nodes after a new listing of the service's tasks. {@code hostOf} maps tasks to hosts. */
     DataNodes update(SwarmService spec, List<SwarmTask> tasks, Function<SwarmTask, String> hostOf) {
         Set<String> hosts = findCurrentHosts(spec, tasks, hostOf);
-        Set<String> formerHosts = new LinkedHashSet<>(former);
+        SequencedSet<String> formerHosts = new LinkedHashSet<>(former);
         boolean hasReturned = returned;
         boolean movedToOtherHost = !current.containsAll(hosts);
         if (movedToOtherHost) {
-            boolean onOriginalHost = !former.isEmpty() && hosts.contains(former.getFirst());
             // In the class comment's example, B is the first former host after the return to A. Moving to B again must
             // not count as another return.
-            hasReturned = !returned && onOriginalHost;
+            hasReturned = !returned && !former.isEmpty() && hosts.contains(former.getFirst());
             // Swarm normally keeps the ended tasks of the previous hosts. If they have vanished, an isolated manager
             // has forced a new cluster from older state, which is what moved the service.
             boolean rolledBackByForce = tasks.stream().noneMatch(task -> current.contains(hostOf.apply(task)));
             // An operator who moves the service back has chosen which data to keep. If a recovery moved it back, the
             // operator must still be told about the data that was written elsewhere.
-            boolean movedBackByOperator = onOriginalHost && !spec.isPinned() && !rolledBackByForce;
+            boolean movedBackByOperator = hasReturned && !spec.isPinned() && !rolledBackByForce;
             if (movedBackByOperator) {
                 formerHosts.clear();
+            } else if (returned) {
+                current.reversed().forEach(formerHosts::addFirst);
             } else {
                 formerHosts.addAll(current);
             }
@@ -77,6 +80,20 @@ public record DataNodes(List<String> current, List<String> former, boolean retur
         formerHosts.removeIf(host -> hosts.contains(host) || spec.isDataAbandonedOn(host));
         return new DataNodes(
                 List.copyOf(hosts), formerHosts.stream().limit(MAX_FORMER_HOSTS).toList(), hasReturned);
+    }
+
+    /** Records that the service has also run on these hosts, although it stays with the data on its current ones. */
+    DataNodes withDataLeftOn(List<String> hosts, SwarmService spec) {
+        List<String> added = hosts.stream()
+                .filter(host -> !current.contains(host) && !former.contains(host) && !spec.isDataAbandonedOn(host))
+                .toList();
+        if (added.isEmpty() || current.isEmpty()) {
+            return this;
+        }
+        List<String> all = Stream.concat(former.stream(), added.stream())
+                .limit(MAX_FORMER_HOSTS)
+                .toList();
+        return new DataNodes(current, all, returned || former.isEmpty());
     }
 
     private Set<String> findCurrentHosts(SwarmService spec, List<SwarmTask> tasks, Function<SwarmTask, String> hostOf) {

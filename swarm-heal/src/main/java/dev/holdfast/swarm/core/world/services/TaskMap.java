@@ -266,7 +266,7 @@ public record TaskMap(
         }
         List<Service> newServices = withNewNodes.buildServices(workload, snapshot, world);
         Map<String, DataNodes> newDataNodes = new TreeMap<>(dataNodesOfRemovedServices(workload));
-        newDataNodes.putAll(buildDataNodes(workload, newServices, withNewNodes));
+        newDataNodes.putAll(buildDataNodes(workload, newServices, withNewNodes, world));
         TaskMap next = new TaskMap(snapshot.nodeId(), newNodes, newServices, new LinkedHashMap<>(newDataNodes));
         return next.equals(this) ? this : next;
     }
@@ -466,12 +466,14 @@ public record TaskMap(
     }
 
     /** Returns the updated data nodes of each replicated service with local data. */
-    private Map<String, DataNodes> buildDataNodes(Workload workload, List<Service> newServices, TaskMap withNewNodes) {
+    private Map<String, DataNodes> buildDataNodes(
+            Workload workload, List<Service> newServices, TaskMap withNewNodes, World world) {
         Map<String, Boolean> hasLocalDataById = new HashMap<>();
         for (Service service : newServices) {
             hasLocalDataById.put(service.spec().id(), service.spec().localData());
         }
         Map<String, String> newHostNames = mapHostNamesTo(withNewNodes);
+        UnlistedStarts unlistedStarts = new UnlistedStarts(withNewNodes.dataLocations(world), world.unreadyTaskIds());
 
         Map<String, DataNodes> result = new TreeMap<>();
         for (SwarmService spec : workload.services()) {
@@ -481,14 +483,16 @@ public record TaskMap(
             if (replicated && hasLocalData) {
                 DataNodes previous =
                         dataNodes.getOrDefault(spec.name(), DataNodes.EMPTY).withRenamedHosts(newHostNames);
-                result.put(
-                        spec.name(),
-                        previous.update(
-                                spec,
-                                workload.tasksOf(spec).stream()
-                                        .filter(task -> task.isOnAnyOf(withNewNodes.nodes.keySet()))
-                                        .toList(),
-                                task -> withNewNodes.hostOf(task.nodeId().orElseThrow())));
+                List<SwarmTask> tasks = workload.tasksOf(spec).stream()
+                        .filter(task -> task.isOnAnyOf(withNewNodes.nodes.keySet()))
+                        .toList();
+                DataNodes listed = previous.update(
+                        spec, tasks, task -> withNewNodes.hostOf(task.nodeId().orElseThrow()));
+                List<String> otherHosts = unlistedStarts
+                        .findNodes(spec, tasks)
+                        .map(withNewNodes::hostOf)
+                        .toList();
+                result.put(spec.name(), listed.withDataLeftOn(otherHosts, spec));
             }
         }
         return result;
