@@ -8,6 +8,7 @@ import dev.holdfast.swarm.core.NodeBuilder;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.data.LostHostFixture;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -81,6 +82,17 @@ class LostHostFindingsTest extends LostHostFixture {
         replaceTask(node, TaskState.RUNNING).poll();
         assertThat(findingText(swarm, FindingCode.DATA_LEFT_BEHIND))
                 .contains("moved to " + host, "To return to the data on host3");
+    }
+
+    @Test
+    void doesNotRecommendALeftoverVolumeOverARestoredBackup() {
+        loseHost3().applyPin().advanceSeconds(60).addTask("m2", TaskState.SHUTDOWN, TaskState.REJECTED);
+        reportContainers(2, "db");
+        reportContainers(2).redeploy().labels.put(SwarmService.ABANDON_LABEL, "host3");
+        replaceTask("m1", TaskState.RUNNING).poll();
+        assertThat(findingText(swarm, FindingCode.DATA_LEFT_BEHIND))
+                .contains("in a volume on host2")
+                .doesNotContain("==host2");
     }
 
     private void returnHost3() {

@@ -10,6 +10,7 @@ import dev.holdfast.swarm.core.data.PinCandidate;
 import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.plan.Operation.ServicePin;
 import dev.holdfast.swarm.core.world.World;
+import dev.holdfast.swarm.core.world.services.DataNodes;
 import dev.holdfast.swarm.core.world.services.ServiceHomes;
 import dev.holdfast.swarm.core.world.services.TaskMap;
 import java.util.List;
@@ -111,8 +112,9 @@ final class LostHostPins {
                 .anyMatch(id -> !taskMap.hostOf(id).equals(taskMap.hostOf(node.id())));
         // The node's agent knows before the leader does, which matters for a service without a restart delay. After a
         // move, however, the agent on the new host may simply not have reported the container yet.
+        DataNodes dataNodes = taskMap.dataNodesOf(risk.service());
         boolean hasLostContainer = risk.service().dataLocation() == DataLocation.LOCAL
-                && taskMap.dataNodesOf(risk.service()).former().isEmpty()
+                && (dataNodes.former().isEmpty() || dataNodes.returned())
                 && tasks.stream().anyMatch(task -> task.isRunning() && task.isOn(node.id()))
                 && world.runningServicesOn(node)
                         .filter(ids -> ids.size() < Heartbeat.Containers.MAX_DATA_LOCATIONS)

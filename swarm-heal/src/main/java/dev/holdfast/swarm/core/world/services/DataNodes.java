@@ -69,6 +69,8 @@ public record DataNodes(List<String> current, List<String> former, boolean retur
                 formerHosts.clear();
             } else if (returned) {
                 current.reversed().forEach(formerHosts::addFirst);
+                // If the operator has given up the original data, the new host's takes its place, not a leftover.
+                hasReturned = current.stream().allMatch(spec::isDataAbandonedOn);
             } else {
                 formerHosts.addAll(current);
             }
@@ -79,12 +81,15 @@ public record DataNodes(List<String> current, List<String> former, boolean retur
         // A host is no longer a former host once the service runs there again, or its data has been abandoned.
         formerHosts.removeIf(host -> hosts.contains(host) || spec.isDataAbandonedOn(host));
         return new DataNodes(
-                List.copyOf(hosts), formerHosts.stream().limit(MAX_FORMER_HOSTS).toList(), hasReturned);
+                List.copyOf(hosts),
+                formerHosts.stream().limit(MAX_FORMER_HOSTS).toList(),
+                hasReturned && !formerHosts.isEmpty());
     }
 
     /** Records that the service has also run on these hosts, although it stays with the data on its current ones. */
     DataNodes withDataLeftOn(List<String> hosts, SwarmService spec) {
         List<String> added = hosts.stream()
+                .filter(host -> !host.equals(spec.labels().get(SwarmService.PIN_LABEL)))
                 .filter(host -> !current.contains(host) && !former.contains(host) && !spec.isDataAbandonedOn(host))
                 .toList();
         if (added.isEmpty() || current.isEmpty()) {
