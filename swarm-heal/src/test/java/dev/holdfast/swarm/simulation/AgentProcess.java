@@ -35,6 +35,10 @@ final class AgentProcess extends VirtualTime.VirtualProcess implements Threads, 
     private static final long FINE_PERIOD_AFTER_ACTION = 6000;
     private static final long FINE_PERIOD_AFTER_MOVE = 6000;
     private static final long FINE_PERIOD_AFTER_START = 1000;
+
+    /** A real agent polls as soon as Docker's event stream ends, so it does not miss even the shortest restart. */
+    private static final long FINE_PERIOD_AFTER_DOCKER_FAILURE = 200;
+
     private static final long CRASH_PRONE_AFTER_ACTION = 30_000;
     private static final long NANOS_PER_MILLI = 1_000_000;
     private static final int MAX_CRASHES = 4;
@@ -106,6 +110,7 @@ final class AgentProcess extends VirtualTime.VirtualProcess implements Threads, 
     private long roundPeriod() {
         if (time.now() - host.lastActionAt < FINE_PERIOD_AFTER_ACTION
                 || time.now() - host.simulation.scheduler.lastDataMoveAt < FINE_PERIOD_AFTER_MOVE
+                || time.now() - host.dockerFailedAt < FINE_PERIOD_AFTER_DOCKER_FAILURE
                 || time.now() - startedAt < FINE_PERIOD_AFTER_START) {
             return FINE_ROUND_PERIOD;
         }

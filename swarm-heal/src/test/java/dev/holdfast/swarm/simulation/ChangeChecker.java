@@ -85,7 +85,10 @@ final class ChangeChecker {
             visibleSeconds.merge(change.name() + forcer, 1, Integer::sum);
         }
         boolean isOpen = holders.stream().anyMatch(docker -> !forcer.blockedAddresses.contains(docker.host.address));
-        if (isOpen && forcer.docker.branch == fork && !excuses.containsKey(change.name())) {
+        // The last holder can adopt the fork in the same second in which it has made the change.
+        boolean isGone =
+                holders.isEmpty() && simulation.daemons.stream().noneMatch(docker -> docker.branch == change.branch());
+        if ((isOpen || isGone) && forcer.docker.branch == fork && !excuses.containsKey(change.name())) {
             long releasedAt = lastBlockedAt.getOrDefault(forcer, fork.createdAt);
             excuses.put(
                     change.name(),

@@ -288,6 +288,8 @@ final class SimulatedDocker {
         containers.clear();
         if (started) {
             onStart();
+        } else if (host.has(Fault.Kind.DOCKER_DOWN)) {
+            host.dockerFailedAt = simulation.time.now();
         }
         host.emitDockerEvent(Query.EventType.DAEMON);
     }

@@ -73,6 +73,9 @@ final class SimulatedHost {
     /** When the agent last journaled an operation, or a forced recovery last completed on this host. */
     long lastActionAt = Simulation.LONG_AGO;
 
+    /** When Docker last went down because of a fault. */
+    long dockerFailedAt = Simulation.LONG_AGO;
+
     /** When the agent last forced a new cluster. */
     long lastForceAt = Simulation.LONG_AGO;
 
