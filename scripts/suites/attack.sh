@@ -11,7 +11,7 @@ soak_attack() {
   remove_reports
   mkdir -p lab/target
   printf '| %s | %s | %s | %s | %s | %s | %s | %s |\n| --- | --: | --: | --: | --: | --: | --: | --: |\n' \
-    attack 'longest gap between advertisements' 'longest stall of the machine' memory CPU 'slowest `/healthz`' 'log lines' 'time until a peer reconnects' >"$table"
+    attack 'longest gap between advertisements' 'the same without stalls of the machine' memory CPU 'slowest `/healthz`' 'log lines' 'time until a peer reconnects' >"$table"
   # Run the attacks sequentially, because they measure timing.
   soak_maven test -pl lab -am -Dgroups=attack -Dholdfast.tests.left-out=fuzz \
     -Djunit.jupiter.execution.parallel.enabled=false -Dholdfast.attack.seconds=$seconds -Dholdfast.attack.table="$table" >"$log" 2>&1 || status=$?

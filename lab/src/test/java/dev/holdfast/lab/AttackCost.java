@@ -9,16 +9,20 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * The measured impact of an attack on the agent that it targets.
  *
  * @param advertisements the number of advertisements that the agent sent
  * @param longestGap the longest time between two advertisements
- * @param machineStall the longest time for which the machine itself stalled, if that was measured
+ * @param longestOwnGap the same, without the time for which the machine itself stalled, if that was measured
+ * @param stallsExplainFailover whether the machine stalled for so long that an advertisement was overdue
  * @param megabytes the peak resident memory
  * @param processors the average number of cores that the agent used
  * @param slowestAnswer the slowest response from {@code /healthz}
@@ -29,7 +33,8 @@ import java.util.Optional;
 record AttackCost(
         long advertisements,
         Duration longestGap,
-        Optional<Duration> machineStall,
+        Duration longestOwnGap,
+        boolean stallsExplainFailover,
         long megabytes,
         double processors,
         Duration slowestAnswer,
@@ -42,13 +47,21 @@ record AttackCost(
 
     private static final double TICKS_PER_SECOND = 100;
 
+    /** The time between two advertisements, with and without the machine's stalls. */
+    private record Gap(Duration length, Duration ownLength) {
+        /** At an interval of 100 ms, such a stall can cause a failover, after which the agent rightly waits as BACKUP. */
+        boolean isOverdueByStalls() {
+            return length.minus(ownLength).toMillis() >= 200;
+        }
+    }
+
     /** Measures the agent, which must be MASTER, from the first packet of the attack, while its code is still cold. */
     static AttackCost of(Lab lab, AgentProcess agent, Runnable beginAttack, Duration length, boolean withStalls) {
         int linesBefore = agent.process().lines().size();
         long megabytes = 0;
         long slowest = 0;
         int unanswered = 0;
-        Optional<StallMeter> stalls = withStalls ? Optional.of(new StallMeter(agent.host())) : Optional.empty();
+        Optional<StallMeter> meter = withStalls ? Optional.of(new StallMeter(agent.host())) : Optional.empty();
         try (Sniffer sniffer = lab.sniffAdvertisementsOf(agent.host())) {
             waitFor("an advertisement before the attack")
                     .until(() -> !sniffer.advertisements().isEmpty());
@@ -72,15 +85,18 @@ record AttackCost(
             List<Instant> times = sniffer.advertisements().stream()
                     .map(Sniffer.Advertisement::at)
                     .toList();
-            Duration gap = Duration.ZERO;
-            for (int i = 1; i < times.size(); i++) {
-                Duration next = Duration.between(times.get(i - 1), times.get(i));
-                gap = next.compareTo(gap) > 0 ? next : gap;
-            }
+            Stalls stalls = meter.map(StallMeter::stop).orElse(Stalls.NONE);
+            List<Gap> gaps = IntStream.range(1, times.size())
+                    .mapToObj(i -> new Gap(
+                            times.get(i - 1).until(times.get(i)), stalls.runningTime(times.get(i - 1), times.get(i))))
+                    .toList();
             return new AttackCost(
                     times.size(),
-                    gap,
-                    stalls.map(StallMeter::stop),
+                    longest(gaps.stream().map(Gap::length)),
+                    longest(gaps.stream()
+                            .filter(gap -> !gap.isOverdueByStalls())
+                            .map(Gap::ownLength)),
+                    gaps.stream().anyMatch(Gap::isOverdueByStalls),
                     megabytes,
                     processors,
                     Duration.ofNanos(slowest),
@@ -90,11 +106,16 @@ record AttackCost(
         }
     }
 
+    private static Duration longest(Stream<Duration> durations) {
+        return durations.max(Comparator.naturalOrder()).orElseThrow();
+    }
+
     AttackCost withReconnectTime(Duration after) {
         return new AttackCost(
                 advertisements,
                 longestGap,
-                machineStall,
+                longestOwnGap,
+                stallsExplainFailover,
                 megabytes,
                 processors,
                 slowestAnswer,
@@ -143,7 +164,7 @@ record AttackCost(
                 "| %s | %d ms | %d ms | %d MB | %.2f | %d ms | %d | %.1f s |%n",
                 attack,
                 longestGap.toMillis(),
-                machineStall.orElseThrow().toMillis(),
+                longestOwnGap.toMillis(),
                 megabytes,
                 processors,
                 slowestAnswer.toMillis(),
@@ -155,12 +176,10 @@ record AttackCost(
     public String toString() {
         return String.format(
                 Locale.ROOT,
-                "%d advertisements, gap %d ms%s, %d MB, %.2f processors, slowest answer %d ms, %d unanswered, %d lines of log, back after %d ms",
+                "%d advertisements, gap %d ms (%d ms without stalls), %d MB, %.2f processors, slowest answer %d ms, %d unanswered, %d lines of log, back after %d ms",
                 advertisements,
                 longestGap.toMillis(),
-                machineStall
-                        .map(stall -> " (the machine stalled for " + stall.toMillis() + " ms)")
-                        .orElse(""),
+                longestOwnGap.toMillis(),
                 megabytes,
                 processors,
                 slowestAnswer.toMillis(),
