@@ -196,11 +196,13 @@ class AttackTest {
             Scene scene =
                     new Scene(agent, other, first, second, third, agent.status().at("/instances/0"));
             cost = AttackCost.of(lab, agent, () -> attacks.forEach(attack -> begin(attack, scene)), LENGTH, alone);
-            if (!cost.stallsExplainFailover()) {
+            if (cost.stallsExplainFailover()) {
+                lab.awaitSoleOwner(a, Router.VIP, LIMIT);
+            } else {
                 assertThat(other.process().linesFrom(lines))
                         .noneMatch(line -> line.text().contains("Entering MASTER"));
+                assertThat(lab.ownersOf(Router.VIP)).containsExactly(a);
             }
-            lab.awaitSoleOwner(a, Router.VIP, LIMIT);
             // A peer must also be able to reconnect during the attack.
             other.restart();
             long up = System.nanoTime();
