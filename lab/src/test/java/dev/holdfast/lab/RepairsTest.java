@@ -1,5 +1,6 @@
 package dev.holdfast.lab;
 
+import static dev.holdfast.lab.Polling.holdsFor;
 import static dev.holdfast.lab.Polling.waitFor;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.hamcrest.Matchers.equalTo;
@@ -286,6 +287,29 @@ class RepairsTest {
                         .until(() -> runningOnOverlay(engine), equalTo(List.of("always", "unless-stopped")));
             }
             trial.assertForces(0);
+        });
+    }
+
+    /** The drain outlasts the time for which an agent retries such starts after Docker's own start. */
+    @Test
+    void startsOverlayContainerOnceItsWorkerIsActivated(Lab lab) throws Exception {
+        SwarmTrial.run("Docker restarts on a drained worker", lab, Setup.of(1).withWorkers(1), trial -> {
+            Dockerd manager = trial.manager(1);
+            Dockerd worker = trial.cluster().workers().getFirst();
+            manager.docker("network", "create", "--driver", "overlay", "--attachable", "front");
+            runOnOverlay(worker, "proxy", "unless-stopped");
+            Swarm.setAvailability(manager, "w1", "drain");
+            worker.restartDaemon("TERM");
+            waitFor("Docker to give up", REPAIR)
+                    .until(() -> worker.get("/version").has("Version"));
+            holdsFor(
+                    "the container to stay stopped",
+                    REPAIR,
+                    () -> runningOnOverlay(worker).isEmpty());
+
+            Swarm.setAvailability(manager, "w1", "active");
+
+            waitFor("the container", SwarmTrial.RAFT).until(() -> runningOnOverlay(worker), equalTo(List.of("proxy")));
         });
     }
 

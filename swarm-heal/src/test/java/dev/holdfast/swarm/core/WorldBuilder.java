@@ -139,7 +139,8 @@ public final class WorldBuilder {
                         /* foreignForce= */ Optional.empty(),
                         ForceReport.EMPTY,
                         Set.of(),
-                        /* needsRestart= */ false),
+                        /* needsRestart= */ false,
+                        /* activatedWorkers= */ Optional.empty()),
                 AddressReport.EMPTY);
     }
 

@@ -239,13 +239,14 @@ class PeerCodecTest {
 
     /** Fills every collection to or beyond its limit. The records truncate the excess. */
     private static Heartbeat largestReport(String name, String address) {
+        Optional<String> swarmId = Optional.of("0".repeat(25));
         var swarm = new Heartbeat.SwarmStatus(
                 Optional.of(SwarmState.NO_LEADER),
                 /* stateMillis= */ 1,
-                Optional.of(name),
+                swarmId,
                 Optional.of(address),
-                Optional.of(name),
-                Optional.of(name),
+                swarmId,
+                swarmId,
                 new StateVersion(2, 34_567),
                 /* lastLogIndex= */ Optional.empty());
         Map<String, DataLocation> services = IntStream.range(0, Heartbeat.Containers.MAX_SERVICES)
@@ -273,7 +274,10 @@ class PeerCodecTest {
                 Optional.of(new ForeignForce(name, 1)),
                 new ForceReport(Optional.of(1), /* recovering= */ false, Optional.of(Quarantine.Phase.WATCHING)),
                 Set.of(),
-                /* needsRestart= */ false);
+                /* needsRestart= */ false,
+                Optional.of(services.keySet().stream()
+                        .limit(Heartbeat.Healing.MAX_ACTIVATED_WORKERS)
+                        .collect(Collectors.toSet())));
         return new Heartbeat(
                 name, /* master= */ false, swarm, containers, healing, largestAddressReport(name, address));
     }
@@ -291,7 +295,8 @@ class PeerCodecTest {
                         .collect(Collectors.toMap(port -> port, _ -> PortOutcome.PLACEHOLDER)));
         Map<String, OverlayOutcome> overlay = IntStream.range(0, AddressReport.MAX_OVERLAY_PROBES)
                 .boxed()
-                .collect(Collectors.toMap(number -> name + number, _ -> OverlayOutcome.LARGE_LOST));
+                .collect(Collectors.toMap(
+                        number -> name.replaceFirst("..$", "%02x".formatted(number)), _ -> OverlayOutcome.LARGE_LOST));
         return new AddressReport(
                 Collections.nCopies(1000, router),
                 Collections.nCopies(1000, claim),
@@ -301,7 +306,7 @@ class PeerCodecTest {
                 Collections.nCopies(AddressReport.MAX_PORT_PROBES, probe),
                 overlay,
                 Optional.of(IntStream.range(0, AddressReport.MAX_GOSSIP_PEERS)
-                        .mapToObj(number -> address + number)
+                        .mapToObj(number -> address.replaceFirst("..$", "%02x".formatted(number)))
                         .collect(Collectors.toSet())));
     }
 }

@@ -149,7 +149,8 @@ final class SampleMessages {
                         /* recovering= */ true,
                         Optional.of(Quarantine.Phase.ACTIVE)),
                 Set.of("node-2"),
-                /* needsRestart= */ true);
+                /* needsRestart= */ true,
+                /* activatedWorkers= */ Optional.of(Set.of("node-4")));
     }
 
     private static AddressReport addressReport() {

@@ -14,6 +14,7 @@ import dev.holdfast.swarm.core.recovery.DuplicateAddressRule;
 import dev.holdfast.swarm.core.recovery.NodeHolds;
 import dev.holdfast.swarm.core.recovery.Recovery;
 import dev.holdfast.swarm.core.recovery.RejoinGossipRule;
+import dev.holdfast.swarm.core.recovery.RestoreContainersRule;
 import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.time.Timed;
 import dev.holdfast.swarm.core.world.DockerState;
@@ -135,7 +136,8 @@ public final class HeartbeatFactory {
                         Optional.of(world.transientState().quarantine().stored().phase())),
                 NodeHolds.clearedForRestart(world),
                 // needsRestart: ask to be drained only if nothing else keeps this host from restarting Docker.
-                RejoinGossipRule.needsDrain(world) && Gate.isReadyForClearance(Rules.REJOIN_GOSSIP, world));
+                RejoinGossipRule.needsDrain(world) && Gate.isReadyForClearance(Rules.REJOIN_GOSSIP, world),
+                Optional.of(RestoreContainersRule.activatedWorkers(world)));
     }
 
     /** Returns the time since the latest forced recovery on this node, whether the agent or an operator ran it. */

@@ -156,6 +156,8 @@ public record Heartbeat(
      *     and that may restart now
      * @param needsRestart whether this node is asking to be drained, so that it can restart a Docker daemon that has
      *     dropped out of the gossip
+     * @param activatedWorkers the IDs of the workers that this manager has recently seen start to accept tasks. A worker
+     *     cannot read its own availability
      */
     public record Healing(
             RecoveryPolicy policy,
@@ -164,7 +166,10 @@ public record Heartbeat(
             Optional<ForeignForce> foreignForce,
             ForceReport forces,
             Set<String> clearedForRestart,
-            boolean needsRestart) {
+            boolean needsRestart,
+            Optional<Set<String>> activatedWorkers) {
+        public static final int MAX_ACTIVATED_WORKERS = 8;
+
         public static final Healing INITIAL = new Healing(
                 RecoveryPolicy.GUARDED,
                 /* intent= */ Optional.empty(),
@@ -172,7 +177,8 @@ public record Heartbeat(
                 /* foreignForce= */ Optional.empty(),
                 ForceReport.EMPTY,
                 /* clearedForRestart= */ Set.of(),
-                /* needsRestart= */ false);
+                /* needsRestart= */ false,
+                /* activatedWorkers= */ Optional.empty());
     }
 
     /** Returns the placeholder for a report that cannot be decoded. It only shows that the agent is alive. */
@@ -184,7 +190,8 @@ public record Heartbeat(
                 /* foreignForce= */ Optional.empty(),
                 ForceReport.EMPTY,
                 /* clearedForRestart= */ Set.of(),
-                /* needsRestart= */ false);
+                /* needsRestart= */ false,
+                /* activatedWorkers= */ Optional.empty());
         return new Heartbeat(
                 agent, /* master= */ false, SwarmStatus.INITIAL, Containers.EMPTY, blocked, AddressReport.EMPTY);
     }

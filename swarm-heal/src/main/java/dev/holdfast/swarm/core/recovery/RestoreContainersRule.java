@@ -3,19 +3,26 @@ package dev.holdfast.swarm.core.recovery;
 import dev.holdfast.swarm.core.cluster.StandaloneContainer;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmState;
+import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.RequiredPolicy;
 import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.Rule;
 import dev.holdfast.swarm.core.world.World;
+import dev.holdfast.swarm.core.world.nodes.KnownPeers;
+import dev.holdfast.swarm.core.world.nodes.NodeTimers;
 import dev.holdfast.swarm.core.world.queries.PollRequest;
 import dev.holdfast.swarm.core.world.queries.Query;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * Returns the standalone containers (those outside any service) to the state that they had before this agent restarted
@@ -97,17 +104,33 @@ public final class RestoreContainersRule implements Rule {
         return restores || shouldRetryFailedStarts(world) ? List.of(request) : List.of();
     }
 
-    /**
-     * Returns whether this node has recently found a leader or been activated. Only a manager can see its own
-     * availability.
-     */
+    /** Returns the IDs of the workers that were activated most recently, for this manager's heartbeat. */
+    public static Set<String> activatedWorkers(World world) {
+        NodeTimers timers = world.transientState().nodeTimers();
+        return world.nodes().stream()
+                .filter(node -> !node.isManagerByRole() && wasJustActivated(node, world))
+                .sorted(Comparator.comparing(node -> world.now().since(timers.unchangedSince(node))))
+                .limit(Heartbeat.Healing.MAX_ACTIVATED_WORKERS)
+                .map(SwarmNode::id)
+                .collect(Collectors.toSet());
+    }
+
+    /** Returns whether this node has recently found a leader or been activated. */
     private static boolean shouldRetryFailedStarts(World world) {
         return hasJustFoundLeader(world)
-                || world.self()
-                        .filter(SwarmNode::acceptsTasks)
-                        .map(world.transientState().nodeTimers()::unchangedSince)
-                        .filter(since -> since.isYoungerThan(Timing.SIDE_EFFECTS, world.now()))
-                        .isPresent();
+                || world.self().filter(self -> wasJustActivated(self, world)).isPresent()
+                || isReportedAsActivated(world);
+    }
+
+    private static boolean wasJustActivated(SwarmNode node, World world) {
+        Timestamp since = world.transientState().nodeTimers().unchangedSince(node);
+        return node.acceptsTasks() && since.isYoungerThan(Timing.SIDE_EFFECTS, world.now());
+    }
+
+    private static boolean isReportedAsActivated(World world) {
+        return world.peerReports(KnownPeers.PRESENCE_TIMEOUT).stream()
+                .flatMap(report -> report.healing().activatedWorkers().stream())
+                .anyMatch(workers -> world.nodeId().filter(workers::contains).isPresent());
     }
 
     /**

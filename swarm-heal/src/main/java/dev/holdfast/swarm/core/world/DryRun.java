@@ -159,7 +159,8 @@ public record DryRun(World realWorld, HypotheticalLoss loss, World world) {
                 /* foreignForce= */ Optional.empty(),
                 ForceReport.EMPTY,
                 Set.of(),
-                /* needsRestart= */ false);
+                /* needsRestart= */ false,
+                /* activatedWorkers= */ Optional.empty());
         boolean master = loss.masters().contains(actual.agent());
         return new Heartbeat(actual.agent(), master, swarm, containers, healing, actual.serving());
     }

@@ -26,6 +26,7 @@ public final class ManagerReportBuilder {
     private Optional<Long> lastLogIndex = Optional.empty();
     private ForceReport forces = ForceReport.EMPTY;
     private Set<String> clearedForRestart = Set.of();
+    private Set<String> activatedWorkers = Set.of();
 
     public ManagerReportBuilder(int hostNumber) {
         this.hostNumber = hostNumber;
@@ -69,6 +70,11 @@ public final class ManagerReportBuilder {
         return this;
     }
 
+    ManagerReportBuilder activatedWorker(String nodeId) {
+        this.activatedWorkers = Set.of(nodeId);
+        return this;
+    }
+
     public Heartbeat build() {
         SwarmState state = leaderId.isPresent() ? SwarmState.HAS_LEADER : SwarmState.NO_LEADER;
         Heartbeat.SwarmStatus swarm = new Heartbeat.SwarmStatus(
@@ -87,7 +93,8 @@ public final class ManagerReportBuilder {
                 /* foreignForce= */ Optional.empty(),
                 forces,
                 clearedForRestart,
-                /* needsRestart= */ false);
+                /* needsRestart= */ false,
+                Optional.of(activatedWorkers));
         return new Heartbeat(
                 agent, /* master= */ false, swarm, Heartbeat.Containers.EMPTY, healing, AddressReport.EMPTY);
     }

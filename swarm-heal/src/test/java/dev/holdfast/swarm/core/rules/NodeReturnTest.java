@@ -466,7 +466,8 @@ class NodeReturnTest extends NodeReturnFixture {
                 Optional.empty(),
                 ForceReport.EMPTY,
                 Set.of(),
-                /* needsRestart= */ true);
+                /* needsRestart= */ true,
+                /* activatedWorkers= */ Optional.empty());
         host.builder.receiveReports(
                 new Heartbeat("a4", false, worker.swarm(), worker.containers(), asks, worker.serving()));
 
@@ -503,7 +504,8 @@ class NodeReturnTest extends NodeReturnFixture {
                 Optional.empty(),
                 ForceReport.EMPTY,
                 Set.of(),
-                /* needsRestart= */ true);
+                /* needsRestart= */ true,
+                /* activatedWorkers= */ Optional.empty());
         host.builder.receiveReports(
                 new Heartbeat(agent.agent(), false, agent.swarm(), containers, asks, agent.serving()));
         return host;

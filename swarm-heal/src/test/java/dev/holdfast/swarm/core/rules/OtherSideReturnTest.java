@@ -65,7 +65,8 @@ class OtherSideReturnTest {
                 usual.foreignForce(),
                 new ForceReport(Optional.empty(), /* recovering= */ false, Optional.of(phase)),
                 usual.clearedForRestart(),
-                usual.needsRestart());
+                usual.needsRestart(),
+                usual.activatedWorkers());
         host.builder.receiveReports(
                 new Heartbeat("a2", false, other.swarm(), other.containers(), healing, other.serving()));
 

@@ -20,6 +20,7 @@ import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.TaskContainer;
 import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.config.RecoveryPolicy;
+import dev.holdfast.swarm.core.gate.HeartbeatFactory;
 import dev.holdfast.swarm.core.peer.ForceReport;
 import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.plan.Action;
@@ -400,6 +401,42 @@ class RecoveryTest {
         assertThat(host.withReachableManagers(3).runSeconds(10).actionLog()).isEqualTo("start-container proxy");
     }
 
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            # activated worker, expected actions
+            m1,                 start-container proxy
+            m4,                 ''
+            """)
+    void startsContainerOnAWorkerOnceAManagerReportsItsActivation(String worker, String actions) {
+        host.builder.withDocker(SwarmState.WORKER);
+        host.runSeconds(300).proxy = RecoveryFixture.unattachedProxyContainer(/* attachTimedOut= */ false);
+        assertThat(host.runSeconds(300).actionLog()).isEmpty();
+
+        host.builder.receiveReports(
+                new ManagerReportBuilder(2).leader("m2").activatedWorker(worker).build());
+
+        assertThat(host.runSeconds(30).actionLog()).isEqualTo(actions);
+    }
+
+    @Test
+    void reportsTheActivationOfAWorkerForALimitedTime() {
+        host.withReachableManagers(3)
+                .putNode(new NodeBuilder(4).availability(Availability.DRAIN).build());
+        assertThat(activatedWorkers(host.runSeconds(10))).isEmpty();
+
+        host.runSeconds(300).putNode(new NodeBuilder(4).build());
+
+        assertThat(activatedWorkers(host.runSeconds(20))).containsExactly("m4");
+        assertThat(activatedWorkers(host.runSeconds(300))).isEmpty();
+    }
+
+    private static Set<String> activatedWorkers(RecoveryFixture manager) {
+        return HeartbeatFactory.create("a1", manager.builder.world())
+                .healing()
+                .activatedWorkers()
+                .orElseThrow();
+    }
+
     @Test
     void startsNoContainerAfterABootUnderObservePolicy() {
         bootWithoutLeader();
@@ -576,7 +613,8 @@ class RecoveryTest {
                 /* foreignForce= */ Optional.empty(),
                 ForceReport.EMPTY,
                 /* clearedForRestart= */ Set.of(),
-                needsRestart);
+                needsRestart,
+                /* activatedWorkers= */ Optional.empty());
         host.builder.receiveReports(
                 new Heartbeat(worker.agent(), worker.master(), worker.swarm(), noTasks, healing, worker.serving()));
     }
