@@ -109,6 +109,7 @@ public final class RestoreContainersRule implements Rule {
         NodeTimers timers = world.transientState().nodeTimers();
         return world.nodes().stream()
                 .filter(node -> !node.isManagerByRole() && wasJustActivated(node, world))
+                .filter(timers::sawAvailabilityChange)
                 .sorted(Comparator.comparing(node -> world.now().since(timers.unchangedSince(node))))
                 .limit(Heartbeat.Healing.MAX_ACTIVATED_WORKERS)
                 .map(SwarmNode::id)

@@ -430,6 +430,13 @@ class RecoveryTest {
         assertThat(activatedWorkers(host.runSeconds(300))).isEmpty();
     }
 
+    @Test
+    void reportsNoActivationOfAWorkerThatWasActiveWhenFirstListed() {
+        host.withReachableManagers(3).putNode(new NodeBuilder(4).build());
+
+        assertThat(activatedWorkers(host.runSeconds(20))).isEmpty();
+    }
+
     private static Set<String> activatedWorkers(RecoveryFixture manager) {
         return HeartbeatFactory.create("a1", manager.builder.world())
                 .healing()

@@ -95,6 +95,11 @@ public record NodeTimers(Map<String, NodeTimer> nodes, Timestamp membersSince, T
         return Timestamp.later(stateSince(node), since(node, NodeTimer::availabilitySince));
     }
 
+    /** Returns whether the node's latest change was one of its availability, rather than a restart of its timers. */
+    public boolean sawAvailabilityChange(SwarmNode node) {
+        return stateSince(node).isBefore(since(node, NodeTimer::availabilitySince));
+    }
+
     private Timestamp since(SwarmNode node, Function<NodeTimer, Timestamp> property) {
         NodeTimer timer = nodes.get(node.id());
         return timer == null ? polledAt : property.apply(timer);
