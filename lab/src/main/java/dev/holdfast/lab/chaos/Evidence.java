@@ -103,17 +103,17 @@ record Evidence(
     /** Returns whether an agent on the host's side of any partition had pinned the service, and not unpinned it. */
     boolean wasPinned(String service, String host, Instant at) {
         return operationsOnSideOf(host, at)
-                .filter(operation -> operation.begun().isBefore(at)
-                        && (operation.did("pin", service) || operation.did("unpin", service)))
+                .filter(operation ->
+                        operation.begun().isBefore(at) && (operation.pinned(service) || operation.unpinned(service)))
                 .max(Comparator.comparing(JournalEntry::begun))
-                .filter(latest -> latest.action().equals("pin"))
+                .filter(latest -> latest.pinned(service))
                 .isPresent();
     }
 
     /** Returns the first pin of the service after this time, on the host's side of any partition. */
     Optional<JournalEntry> findNextPin(String service, String host, Instant after) {
         return operationsOnSideOf(host, after)
-                .filter(operation -> operation.begun().isAfter(after) && operation.did("pin", service))
+                .filter(operation -> operation.begun().isAfter(after) && operation.pinned(service))
                 .min(Comparator.comparing(JournalEntry::begun));
     }
 

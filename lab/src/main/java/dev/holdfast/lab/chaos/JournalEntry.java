@@ -46,9 +46,17 @@ record JournalEntry(Instant begun, Instant ended, String action, String reason, 
         return !result.equals("canceled") && !ended.isBefore(from) && !begun.isAfter(to);
     }
 
-    /** Returns whether this is the named action, and has succeeded on the service. */
-    boolean did(String named, String service) {
-        return action.equals(named) && result.equals(Result.SUCCESS.label()) && arguments.contains('"' + service + '"');
+    /** Returns whether this operation has pinned the service. A forced recovery adds pins too. */
+    boolean pinned(String service) {
+        return (action.equals("pin") || action.equals("force")) && changedPinOf(service);
+    }
+
+    boolean unpinned(String service) {
+        return action.equals("unpin") && changedPinOf(service);
+    }
+
+    private boolean changedPinOf(String service) {
+        return result.equals(Result.SUCCESS.label()) && arguments.contains("\"service\":\"" + service + '"');
     }
 
     /** Returns the times at which the journal notes the end of a quarantine. */

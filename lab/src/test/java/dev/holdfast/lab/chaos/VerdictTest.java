@@ -43,6 +43,7 @@ class VerdictTest {
     private static final String PAUSE_H4 = "\"action\":\"pause\",\"call\":{\"nodeIds\":[\"node4\"]}";
     private static final String PIN = "\"action\":\"pin\",\"result\":\"success\",\"call\":{\"service\":\"shop_redis\"}";
     private static final String UNPIN = PIN.replace("pin", "unpin");
+    private static final String FORCE = "\"action\":\"force\",\"result\":\"success\",\"call\":{%s}";
     private static final String RESTART = "\"action\":\"restart-docker\"";
 
     static Stream<Arguments> overlaps() {
@@ -97,6 +98,8 @@ class VerdictTest {
                         "an unpin on the other side",
                         lostPin().step(10, "partition h2").operation(50, "h1", UNPIN),
                         known),
+                row("a pin from a recovery", forcedAndDeployed("\"pins\":[{\"service\":\"shop_redis\"}]"), known),
+                row("a recovery without a pin", forcedAndDeployed("\"emptiedServices\":[\"shop_redis\"]"), FAILED),
                 row("a pin that was removed", lostPin().step(10, "off h4").operation(50, "h1", UNPIN), FAILED),
                 row("no outage", lostPin(), FAILED),
                 row("a start long after the restoration", pinnedAndDeployed(70).operation(71, "h2", PIN), FAILED),
@@ -201,6 +204,13 @@ class VerdictTest {
 
     private static Case pinnedAndDeployed(int second) {
         return emptyRedis().operation(15, "h2", PIN).step(second, "deploy");
+    }
+
+    private static Case forcedAndDeployed(String call) {
+        return emptyRedis()
+                .operation(15, "h2", FORCE.formatted(call))
+                .step(95, "deploy")
+                .operation(101, "h2", PIN);
     }
 
     /** A deploy removes the pin of Redis, which starts on h2 before the pin is back. */
