@@ -13,6 +13,7 @@ import dev.holdfast.swarm.core.cluster.NodeState;
 import dev.holdfast.swarm.core.cluster.Placements;
 import dev.holdfast.swarm.core.cluster.Reachability;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
+import dev.holdfast.swarm.core.cluster.SwarmNodeBuilder;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmState;
@@ -121,6 +122,16 @@ public final class SwarmFixtures {
     /** Returns the replies when m1 is the only manager, as it is after forcing a new cluster. */
     public static DockerReplies soleManager() {
         return hasLeader(/* count= */ 1, /* leader= */ 1);
+    }
+
+    /** Like {@link #soleManager}, with m2 as a ready worker. */
+    public static DockerReplies soleManagerWithWorker() {
+        List<SwarmNode> nodes = nodes(managers(/* count= */ 2, /* leader= */ 1));
+        SwarmNode worker = SwarmNodeBuilder.builder(nodes.getLast())
+                .role(NodeRole.WORKER)
+                .manager(Optional.empty())
+                .build();
+        return new DockerReplies(soleManager().info(), new ApiReply.Ok<>(List.of(nodes.getFirst(), worker)));
     }
 
     /** Like {@link #soleManager}, while Holdfast has paused m1. */

@@ -39,8 +39,8 @@ import org.slf4j.event.Level;
 /**
  * Executes the operations that the rules propose and the {@link Gate}, the safety checks common to all
  * rules, has admitted. Apart from the {@link DataWatchdog}, this is the only code that makes repairs. The
- * executor has no state of its own. The {@link Reconciler} calls it on a background thread, for one operation at
- * a time. An interrupt means that the agent is stopping.
+ * executor has no state of its own. The {@link Reconciler} calls it on a background thread for each
+ * operation. An interrupt means that the agent is stopping.
  *
  * <p>Every operation takes the same steps. It is written to the journal; the queries behind it are run again;
  * the rule and the gate decide again on the fresh results (the <em>final check</em>); the operation is sent; and
@@ -108,7 +108,8 @@ final class Executor {
             long id = environment.random().nextLong();
             Plan plan = journalAndRecheck(rule, id, admitted, watchdog);
             // There is no running entry if the journal could not be written.
-            ActionHistory.Entry entry = world.get().history().running().orElseGet(() -> newEntry(id, admitted));
+            ActionHistory.Entry entry =
+                    world.get().history().running(admitted.action()).orElseGet(() -> newEntry(id, admitted));
             if (!(plan instanceof Plan.Act confirmed)) {
                 return end(entry, Result.CANCELED, plan.labeledExplanation());
             }

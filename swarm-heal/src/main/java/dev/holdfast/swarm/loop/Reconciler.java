@@ -26,9 +26,11 @@ import dev.holdfast.swarm.sense.HealEnvironment;
 import dev.holdfast.swarm.sense.Sensors;
 import dev.holdfast.swarm.sense.SignedReports;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -39,14 +41,15 @@ import org.slf4j.LoggerFactory;
  * The reconciliation loop of self-healing.
  *
  * <pre>
- * sensors --> World --> rules, in order --> Gate --> Executor (one at a time) --> Docker, kernel
+ * sensors --> World --> rules, in order --> Gate --> Executor --> Docker, kernel
  * </pre>
  *
  * <p>The {@link World} is an immutable snapshot of everything that the agent knows. Each rule proposes actions for one
  * kind of problem, and the {@link Gate} applies the safety checks that are common to all rules.
  *
  * <p>Each <em>round</em> evaluates all rules against the current world, starts the queries that are due, and starts at
- * most one action. A round never blocks: queries, actions and disk writes run on other threads.
+ * most one action. Actions run one at a time, except that an urgent one {@linkplain Action#mayOvertake may overtake} a
+ * slow one. A round never blocks: queries, actions and disk writes run on other threads.
  *
  * <p>Only one thread may call {@link #runRound}. All other methods are thread-safe.
  */
@@ -85,10 +88,8 @@ public final class Reconciler {
     private volatile ActionHistory savedHistory = ActionHistory.EMPTY;
     /** The state at the start of the last background write. Used only by the thread that runs the rounds. */
     private @Nullable PersistentState lastSaveAttempt;
-    /** The action in progress, or null. A round sets it, and the executor's thread clears it. */
-    private volatile @Nullable RunningAction running;
-
-    private record RunningAction(Rules rule, Plan.Act act) {}
+    /** The actions in progress. A round adds each one, and the executor's thread removes it. */
+    private final Map<Rules, Plan.Act> running = new ConcurrentHashMap<>();
 
     /**
      * Creates the loop, and loads the persistent state and the journal of earlier runs.
@@ -130,18 +131,16 @@ public final class Reconciler {
     public Duration runRound() {
         // Read this before the world. Otherwise an action could end between the two reads, and this round would start
         // it again, based on a world that lacks its result.
-        boolean executorIdle = running == null;
+        Map<Rules, Plan.Act> runningBefore = new HashMap<>(running);
         advanceQuarantine();
         assessAddresses();
         Round round = currentRound();
         world.apply(round.toObservation());
         Timestamp now = round.world().now();
         Timestamp nextRound = queries.startDueQueries(round, now.plus(MAX_ROUND_INTERVAL));
-        for (Rules rule : Rules.values()) {
-            if (round.plan(rule) instanceof Plan.Act act && executorIdle) {
-                executorIdle = false;
-                executeInBackground(rule, act);
-            } else if (round.plan(rule) instanceof Plan.Wait wait && now.isBefore(wait.until())) {
+        round.findNextToRun(runningBefore).ifPresent(rule -> executeInBackground(rule, (Plan.Act) round.plan(rule)));
+        for (Plan plan : round.plans().values()) {
+            if (plan instanceof Plan.Wait wait && now.isBefore(wait.until())) {
                 nextRound = Timestamp.earlier(nextRound, wait.until());
             }
         }
@@ -175,13 +174,13 @@ public final class Reconciler {
     }
 
     private void executeInBackground(Rules rule, Plan.Act act) {
-        running = new RunningAction(rule, act);
+        running.put(rule, act);
         environment.threads().start(() -> {
             try {
                 ActionHistory.Entry ended = executor.run(rule, act);
                 listener.onActionEnded(ended);
             } finally {
-                running = null;
+                running.remove(rule);
                 requestRound.run();
             }
             if (act.action() == Action.FORCE) {
@@ -239,9 +238,8 @@ public final class Reconciler {
 
     /** Evaluates all rules now, without acting. A rule whose action is running keeps that action as its plan. */
     public Round currentRound() {
-        RunningAction action = running;
-        Round round = Round.evaluate(world.get(), gate);
-        return action == null ? round : round.withPlan(action.rule(), action.act());
+        Map<Rules, Plan.Act> runningBefore = new HashMap<>(running);
+        return Round.evaluate(world.get(), gate).withPlans(runningBefore);
     }
 
     /** Returns the current world. */

@@ -14,6 +14,7 @@ import dev.holdfast.swarm.core.cluster.ConnectionFault;
 import dev.holdfast.swarm.core.cluster.DaemonInfo;
 import dev.holdfast.swarm.core.cluster.DockerReplies;
 import dev.holdfast.swarm.core.cluster.ForceRequest;
+import dev.holdfast.swarm.core.cluster.StandaloneContainer;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
@@ -47,6 +48,7 @@ import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
@@ -249,7 +251,7 @@ class ReconcilerTest {
     void backsOffWhenFinalCheckIsAlwaysTooSlow() {
         // During the final check, the probe and the poll each take so long that the other's result becomes too old.
         Runnable delayDuringFinalCheck = () -> {
-            if (fixture.reconciler.world().history().running().isPresent()) {
+            if (fixture.reconciler.world().history().running(Action.FORCE).isPresent()) {
                 fixture.clock.advance(Gate.FINAL_CHECK_MAX_AGE.plusSeconds(1));
             }
         };
@@ -628,6 +630,54 @@ class ReconcilerTest {
         assertThat(forceTimes).hasSize(1);
         assertThat(pinTimes).hasSize(1);
         assertThat(pinTimes.getFirst().since(forceTimes.getFirst())).isLessThan(Duration.ofMillis(100));
+    }
+
+    @Test
+    void restoresPinWhileContainerIsStillStarting() {
+        deployDatabase();
+        List<String> calls = new ArrayList<>();
+        fixture.stubs.put("pin", _ -> {
+            calls.add("pin");
+            deployDatabase();
+            return new ApiReply.Ok<>("");
+        });
+        fixture.runSeconds(20).loseLeader().runSeconds(40);
+        fixture.dockerReplies = SwarmFixtures::soleManagerWithWorker;
+        calls.clear();
+
+        whileStandaloneContainerStarts(() -> {
+            calls.add("start begins");
+            // A deploy has removed the pin, and Swarm is about to place the task.
+            fixture.stubs.put("listTasks", _ -> new ApiReply.Ok<>(List.of()));
+            fixture.reconciler.submit(new Observation.DockerEvent(Query.EventType.SERVICE, fixture.clock.timestamp()));
+            fixture.runSeconds(1);
+            calls.add("start ends");
+        });
+
+        assertThat(calls).containsExactly("start begins", "pin", "start ends");
+        assertThat(fixture.restart().reconciler.world().history().executed(Action.START_CONTAINER))
+                .extracting(ActionHistory.Entry::result)
+                .containsExactly(Result.SUCCESS);
+    }
+
+    /** Lists a container that Docker has failed to start, and runs the event during the agent's call to start it. */
+    private void whileStandaloneContainerStarts(Runnable event) {
+        List<StandaloneContainer> stopped = new ArrayList<>(List.of(new StandaloneContainer(
+                "c1",
+                "standalone",
+                /* running= */ false,
+                /* startsWithDaemon= */ true,
+                /* awaitsNetwork= */ true,
+                /* attachTimedOut= */ false,
+                Instant.EPOCH,
+                /* autoRemove= */ Optional.of(false))));
+        fixture.stubs.put("listStandaloneContainers", _ -> new ApiReply.Ok<>(List.copyOf(stopped)));
+        fixture.stubs.put("start", _ -> {
+            event.run();
+            stopped.clear();
+            return new ApiReply.Ok<>("done");
+        });
+        fixture.runSeconds(120);
     }
 
     enum FailingPart {

@@ -52,7 +52,7 @@ class FindingsTest {
         Plan refusal = new Plan.Refuse(Reason.LIMIT_REACHED);
         WorldBuilder builder = new WorldBuilder();
         for (int seconds = 0; seconds < 4 * ROUND_SECONDS; seconds += ROUND_SECONDS) {
-            Round round = Round.evaluate(builder.world(), Gate.ALL).withPlan(rule, refusal);
+            Round round = Round.evaluate(builder.world(), Gate.ALL).withPlans(Map.of(rule, refusal));
             assertThat(Findings.of(round, HOST))
                     .filteredOn(finding -> finding.code() == FindingCode.REPAIR_BLOCKED)
                     .hasSize(seconds > GRACE_PERIOD_SECONDS ? 1 : 0);

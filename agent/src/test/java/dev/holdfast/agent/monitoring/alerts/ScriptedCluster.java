@@ -499,14 +499,13 @@ public final class ScriptedCluster {
 
         private void reconcile() {
             world.history()
-                    .running()
-                    .filter(entry -> entry.action() == Action.FORCE && swarm.hasVotesForQuorum(node))
+                    .running(Action.FORCE)
+                    .filter(_ -> swarm.hasVotesForQuorum(node))
                     .filter(entry -> entry.startedAt().isYoungerThan(FINAL_CHECK, now))
                     .ifPresent(entry -> apply(new Observation.ActionRecorded(entry.end(Result.CANCELED, "", now))));
-            world.history()
-                    .running()
+            world.history().running().stream()
                     .filter(entry -> entry.startedAt().hasReachedAge(ScriptedSwarm.durationOf(entry.operation()), now))
-                    .ifPresent(entry -> {
+                    .forEach(entry -> {
                         Optional<String> error = swarm.findError(entry.action());
                         if (error.isEmpty()) {
                             swarm.execute(node, entry.operation());
@@ -533,9 +532,8 @@ public final class ScriptedCluster {
                 }
             }
             world.history()
-                    .running()
-                    .filter(entry -> entry.action() == Action.FORCE)
-                    .ifPresent(entry -> round = round.withPlan(Rules.FORCE, entry.act()));
+                    .running(Action.FORCE)
+                    .ifPresent(entry -> round = round.withPlans(Map.of(Rules.FORCE, entry.act())));
         }
 
         boolean hasForced() {
@@ -552,15 +550,12 @@ public final class ScriptedCluster {
         }
 
         boolean isRestartingDocker() {
-            return world.history()
-                    .running()
-                    .filter(entry -> entry.action() == Action.RESTART_DOCKER)
-                    .isPresent();
+            return world.history().running(Action.RESTART_DOCKER).isPresent();
         }
 
         /** Stops the agent before it learns the result of restarting Docker, as happens to an agent in a container. */
         void stopWithDocker() {
-            ActionHistory.Entry restart = world.history().running().orElseThrow();
+            ActionHistory.Entry restart = world.history().running().getFirst();
             stopAgent();
             swarm.execute(node, restart.operation());
             apply(new Observation.ActionRecorded(restart.end(Result.UNKNOWN, "", restart.startedAt())));

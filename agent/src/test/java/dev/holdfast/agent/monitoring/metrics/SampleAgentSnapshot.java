@@ -153,7 +153,8 @@ final class SampleAgentSnapshot {
 
     private static HealerStatus healing(World world) {
         return new HealerStatus(
-                Round.evaluate(world, Gate.ALL).withPlan(Rules.FORCE, new Plan.Refuse(Reason.DOCKER_UNAVAILABLE)),
+                Round.evaluate(world, Gate.ALL)
+                        .withPlans(Map.of(Rules.FORCE, new Plan.Refuse(Reason.DOCKER_UNAVAILABLE))),
                 Map.of(new Journal.Outcome(Action.FORCE, Result.SUCCESS), 1L),
                 Map.of(Reason.DOCKER_UNAVAILABLE, 3L, Reason.BETTER_CANDIDATE, 2L));
     }

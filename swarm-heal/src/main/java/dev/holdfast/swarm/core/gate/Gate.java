@@ -194,7 +194,7 @@ public record Gate(List<Check> checks, BiFunction<Rule, World, Plan> ruleEvaluat
     /** Returns whether the proposal is already journaled as running, which means that this is the final check. */
     private static boolean isFinalCheck(Plan.Act proposal, World world) {
         return world.history()
-                .running()
+                .running(proposal.action())
                 .filter(entry -> entry.act().isSameDecision(proposal))
                 .isPresent();
     }

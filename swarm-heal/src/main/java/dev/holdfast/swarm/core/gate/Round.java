@@ -69,15 +69,30 @@ public record Round(
         return Objects.requireNonNull(plans.get(rule));
     }
 
+    /**
+     * Returns the rule whose action may begin now: the first one with an admitted action, unless that has to wait for
+     * the running actions.
+     */
+    public Optional<Rules> findNextToRun(Map<Rules, Plan.Act> running) {
+        for (Rules rule : Rules.values()) {
+            if (plan(rule) instanceof Plan.Act act && !running.containsKey(rule)) {
+                boolean mayBegin =
+                        running.values().stream().allMatch(other -> act.action().mayOvertake(other.action()));
+                return mayBegin ? Optional.of(rule) : Optional.empty();
+            }
+        }
+        return Optional.empty();
+    }
+
     /** Returns the progress of this host's quorum recovery, or empty if there is no current or recent one. */
     public Optional<RecoveryProgress> recovery() {
         return RecoveryProgress.of(world, plan(Rules.FORCE), plan(Rules.HOLD), plan(Rules.RECOVER));
     }
 
-    /** Returns a copy of this round with the plan of one rule replaced. */
-    public Round withPlan(Rules rule, Plan plan) {
+    /** Returns a copy of this round with the plans of some rules replaced. */
+    public Round withPlans(Map<Rules, ? extends Plan> replacements) {
         Map<Rules, Plan> changed = new EnumMap<>(plans);
-        changed.put(rule, plan);
+        changed.putAll(replacements);
         return new Round(world, changed, pendingActions, pollIntervals);
     }
 

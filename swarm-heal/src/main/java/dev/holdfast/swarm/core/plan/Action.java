@@ -200,6 +200,17 @@ public enum Action implements LabeledEnum {
         return Objects.requireNonNull(BY_OPERATION_TYPE.get(operation.getClass()));
     }
 
+    /**
+     * Returns whether this action may begin while the other one is running. A call for a single container can take
+     * half a minute, whereas a pin or a pause must be in place before Swarm's scheduler acts.
+     */
+    public boolean mayOvertake(Action running) {
+        return switch (running) {
+            case CLEAR_ATTACHMENT, START_CONTAINER, STOP_CONTAINER, ATTACH -> this == PIN || this == PAUSE;
+            default -> false;
+        };
+    }
+
     public Class<? extends Operation> operationType() {
         return operationType;
     }

@@ -161,7 +161,7 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
     }
 
     static boolean isRunning(Action action, World world) {
-        return world.history().running().stream().anyMatch(entry -> entry.action() == action);
+        return world.history().running(action).isPresent();
     }
 
     /** Returns whether the daemon has been inspected. Only then is it known whether Docker has already restarted. */

@@ -89,7 +89,7 @@ public final class RestoreContainersRule implements Rule {
         boolean cannotAttach = container.awaitsNetwork()
                 && world.self().filter(self -> !self.acceptsTasks()).isPresent();
         if (cannotAttach || Recovery.isInProgress(world)) {
-            // A start can block other repairs for 20 s, so it waits until the node is active and has recovered.
+            // A start can block most other repairs for 20 s, so it waits until the node is active and has recovered.
             return Optional.empty();
         }
         return Optional.of(

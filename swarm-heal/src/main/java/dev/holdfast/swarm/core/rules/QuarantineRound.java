@@ -34,8 +34,8 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * Advances the quarantine once in each reconciliation round. It is not a rule, because the executor runs one action at
- * a time, and a block must end within seconds even while this host is restarting Docker.
+ * Advances the quarantine once in each reconciliation round. It is not a rule, because an action has to wait for the
+ * previous one, and a block must end within seconds even while this host is restarting Docker.
  */
 public final class QuarantineRound {
 
@@ -91,17 +91,11 @@ public final class QuarantineRound {
     }
 
     private static Activity findActivity(World world) {
-        if (world.history()
-                .running()
-                .filter(entry -> entry.action() == Action.FORCE)
-                .isPresent()) {
+        if (world.history().running(Action.FORCE).isPresent()) {
             return Activity.FORCING;
         }
         Timed<DockerState.PollResult> poll = world.docker().lastPoll().orElse(null);
-        boolean isLeaving = world.history()
-                .running()
-                .filter(entry -> entry.action() == Action.LEAVE)
-                .isPresent();
+        boolean isLeaving = world.history().running(Action.LEAVE).isPresent();
         if (poll == null || !world.docker().isFresh(world.now()) || isLeaving) {
             return Activity.UNKNOWN;
         }

@@ -451,7 +451,7 @@ class RejoinRuleTest extends RejoinFixture {
         assertThat(decideAfterSeconds(0)).isEqualTo(Decision.ONLY_REPORT_LEAVE);
 
         // The leave is canceled, so if the node is in no Swarm afterwards, an operator has taken it out.
-        ActionHistory.Entry leave = builder.world().history().running().orElseThrow();
+        ActionHistory.Entry leave = builder.world().history().running().getFirst();
         builder.apply(new Observation.ActionRecorded(
                 leave.end(Result.CANCELED, "", builder.world().now())));
         setDockerStateWithoutNodeId(SwarmState.INACTIVE);

@@ -16,8 +16,8 @@ import java.util.Optional;
  * the file in which the agent records every operation. It enforces the rate limit of each {@link Action}, and
  * multi-step procedures such as a rejoin use it to find their next step.
  *
- * <p>Operations run one at a time. Each is recorded as {@code RUNNING} before it starts, and again under the same id
- * when it ends. {@link Outcomes} may correct its result later.
+ * <p>Each operation is recorded as {@code RUNNING} before it starts, and again under the same id when it ends.
+ * {@link Outcomes} may correct its result later.
  *
  * @param entries the operations, oldest first
  */
@@ -169,10 +169,16 @@ public record ActionHistory(List<Entry> entries) {
         return new ActionHistory(entries.subList(entries.lastIndexOf(entry) + 1, entries.size()));
     }
 
-    /** Returns the entry of the operation that is currently being executed. */
-    public Optional<Entry> running() {
-        boolean isRunning = !entries.isEmpty() && entries.getLast().result() == Result.RUNNING;
-        return isRunning ? Optional.of(entries.getLast()) : Optional.empty();
+    /** Returns the operations in progress. There are two if one has {@linkplain Action#mayOvertake overtaken} another. */
+    public List<Entry> running() {
+        return entries.stream()
+                .filter(entry -> entry.result() == Result.RUNNING)
+                .toList();
+    }
+
+    /** Returns the operation of this kind that is in progress. */
+    public Optional<Entry> running(Action action) {
+        return running().stream().filter(entry -> entry.action() == action).findFirst();
     }
 
     /** Returns whether an operation has started or ended after the given time. */
