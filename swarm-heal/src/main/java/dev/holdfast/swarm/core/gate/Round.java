@@ -70,15 +70,17 @@ public record Round(
     }
 
     /**
-     * Returns the rule whose action may begin now: the first one with an admitted action, unless that has to wait for
-     * the running actions.
+     * Returns the rule whose action may begin now: the first one with an admitted action that may overtake all actions
+     * that are running or waiting ahead of it.
      */
     public Optional<Rules> findNextToRun(Map<Rules, Plan.Act> running) {
+        List<Plan.Act> ahead = new ArrayList<>(running.values());
         for (Rules rule : Rules.values()) {
             if (plan(rule) instanceof Plan.Act act && !running.containsKey(rule)) {
-                boolean mayBegin =
-                        running.values().stream().allMatch(other -> act.action().mayOvertake(other.action()));
-                return mayBegin ? Optional.of(rule) : Optional.empty();
+                if (ahead.stream().allMatch(other -> act.action().mayOvertake(other.action()))) {
+                    return Optional.of(rule);
+                }
+                ahead.add(act);
             }
         }
         return Optional.empty();

@@ -3,6 +3,7 @@ package dev.holdfast.swarm.core.gate;
 import static dev.holdfast.swarm.core.rules.Rules.HOLD;
 import static dev.holdfast.swarm.core.rules.Rules.PIN;
 import static dev.holdfast.swarm.core.rules.Rules.RECOVER;
+import static dev.holdfast.swarm.core.rules.Rules.REJOIN;
 import static dev.holdfast.swarm.core.rules.Rules.RESTORE_CONTAINERS;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -31,8 +32,9 @@ class RoundTest {
     private static final Plan.Act PAUSE = act(new Operation.Pause(List.of("n2")));
     private static final Plan.Act ACTIVATE = act(new Operation.Activate("n2"));
     private static final Plan.Act DRAIN = act(new Operation.Drain(List.of("n1"), Set.of()));
-    private static final Map<Rules, Plan.Act> STARTING =
-            Map.of(RESTORE_CONTAINERS, act(new Operation.StartContainer("c1")));
+    private static final Plan.Act START = act(new Operation.StartContainer("c1"));
+    private static final Plan.Act STOP = act(new Operation.StopContainer("c2"));
+    private static final Map<Rules, Plan.Act> STARTING = Map.of(RESTORE_CONTAINERS, START);
 
     static Stream<Arguments> turns() {
         return Stream.of(
@@ -42,6 +44,11 @@ class RoundTest {
                 row("a pause overtakes a start", STARTING, Map.of(HOLD, PAUSE), HOLD),
                 row("an activation waits for a start", STARTING, Map.of(HOLD, ACTIVATE), null),
                 row("a pause stays behind a waiting drain", STARTING, Map.of(HOLD, PAUSE, RECOVER, DRAIN), null),
+                row(
+                        "a pause overtakes a waiting start",
+                        Map.of(REJOIN, STOP),
+                        Map.of(RESTORE_CONTAINERS, START, HOLD, PAUSE),
+                        HOLD),
                 row("a pin waits for a drain", Map.of(RECOVER, DRAIN), Map.of(PIN, ADD_PIN), null),
                 row("a pin waits for a pause", Map.of(HOLD, PAUSE), Map.of(PIN, ADD_PIN), null),
                 row("a running action does not begin again", STARTING, Map.of(), null));
