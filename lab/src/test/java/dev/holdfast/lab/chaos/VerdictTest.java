@@ -43,7 +43,6 @@ class VerdictTest {
     private static final String PAUSE_H4 = "\"action\":\"pause\",\"call\":{\"nodeIds\":[\"node4\"]}";
     private static final String PIN = "\"action\":\"pin\",\"result\":\"success\",\"call\":{\"service\":\"shop_redis\"}";
     private static final String UNPIN = PIN.replace("pin", "unpin");
-    private static final String FORCE = "\"action\":\"force\",\"result\":\"success\",\"call\":{%s}";
     private static final String RESTART = "\"action\":\"restart-docker\"";
 
     static Stream<Arguments> overlaps() {
@@ -208,7 +207,7 @@ class VerdictTest {
 
     private static Case forcedAndDeployed(String call) {
         return emptyRedis()
-                .operation(15, "h2", FORCE.formatted(call))
+                .operation(15, "h2", "\"action\":\"force\",\"result\":\"success\",\"call\":{" + call + "}")
                 .step(95, "deploy")
                 .operation(101, "h2", PIN);
     }
