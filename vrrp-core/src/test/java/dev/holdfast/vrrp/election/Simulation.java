@@ -531,7 +531,7 @@ final class Simulation {
 
     /** Extends a duration by the maximum clock drift. */
     private static long withDrift(long nanos) {
-        return nanos + nanos / 1_000_000 * 2 * Schedule.MAX_DRIFT_PPM + 1;
+        return nanos + nanos * 2 * Schedule.MAX_DRIFT_PPM / 1_000_000 + 1;
     }
 
     private void note(Object what) {
@@ -610,13 +610,13 @@ final class Simulation {
 
         /** Returns the time on this host's clock, which has its own origin and rate. */
         private long localTime() {
-            return now + now / 1_000_000 * driftPpm - (index + 1) * 10L * interval;
+            return now + now * driftPpm / 1_000_000 - (index + 1) * 10L * interval;
         }
 
-        /** Converts a time on this host's clock to simulation time, rounding down. */
+        /** Converts a time on this host's clock to simulation time, to within a nanosecond. */
         private long simulationTime(long local) {
             long sinceOrigin = local + (index + 1) * 10L * interval;
-            return sinceOrigin - sinceOrigin / (1_000_000 + driftPpm) * driftPpm - 2L * Math.abs(driftPpm);
+            return sinceOrigin - sinceOrigin * driftPpm / (1_000_000 + driftPpm);
         }
 
         void boot() {
