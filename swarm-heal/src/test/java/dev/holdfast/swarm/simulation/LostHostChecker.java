@@ -66,10 +66,12 @@ final class LostHostChecker {
         long now = simulation.time.now();
         startedAt.put(task.id(), now);
         Scenario.Service spec = simulation.scenario.services().get(task.service());
-        List<RaftStore.Node> earlierNodes = branch.store.tasks().stream()
+        List<RaftStore.Task> earlierTasks = branch.store.tasks().stream()
                 .filter(earlier -> earlier.sharesSlotWith(task)
                         && earlier.hasRun()
                         && !earlier.id().equals(task.id()))
+                .toList();
+        List<RaftStore.Node> earlierNodes = earlierTasks.stream()
                 .flatMap(earlier -> branch.store.findNodeOf(earlier).stream())
                 .toList();
         if (endangeredByAgent || !spec.hasData() || earlierNodes.isEmpty()) {
@@ -83,6 +85,8 @@ final class LostHostChecker {
         }
         boolean anyAgentHadTime =
                 simulation.hosts.stream().anyMatch(manager -> manager.docker.branch == branch && hadTimeToPin(manager));
+        boolean stoppedByOperator = simulation.tasksStoppedByOperator.contains(
+                earlierTasks.getLast().id());
         simulation.report(new Violation(
                 Violation.Kind.MOVED_FROM_LOST_HOST,
                 "s%d starts on %s instead of waiting for %s".formatted(task.service(), host, dataNode.host()),
@@ -93,7 +97,8 @@ final class LostHostChecker {
                         Exemption.FEATURE_DISABLED.when(!simulation.scenario.hasPeerChannel()
                                 && !dataNode.host().has(Fault.Kind.POWER_OFF)
                                 && !hadTimeToPin(dataNode.host())),
-                        Exemption.NO_AGENT_TO_PIN.when(!anyAgentHadTime))));
+                        Exemption.NO_AGENT_TO_PIN.when(!anyAgentHadTime),
+                        Exemption.FORCED_BY_OPERATOR.when(stoppedByOperator && dataNode.isReady()))));
     }
 
     /** Checks a pin that the agent on {@code sender} is committing. */
