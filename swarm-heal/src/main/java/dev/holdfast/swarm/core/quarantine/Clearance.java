@@ -31,7 +31,7 @@ record Clearance(Fork fork, Evidence evidence, Map<Endpoint, PortWatch> ports, S
         }
         // A survivor cannot know whether the forced recovery took place, so it must not tell others to end the block.
         boolean isAbandoned =
-                !isForcer && !isKeptElsewhere() && ((hasRival && isUnforced()) || hasLostForcedCluster(hasRival));
+                !isKeptElsewhere() && ((!isForcer && hasRival && isUnforced()) || hasLostForcedCluster(next));
         boolean isFinished = (next.released() || next.blocked().isEmpty())
                 && next.outstanding().stream().allMatch(manager -> manager.status() == Status.REMOVED);
         return isAbandoned || isFinished ? Optional.empty() : Optional.of(next);
@@ -64,13 +64,32 @@ record Clearance(Fork fork, Evidence evidence, Map<Endpoint, PortWatch> ports, S
     }
 
     /**
-     * Returns whether a node without a Raft state can no longer follow the forcer: either that host has left the Swarm,
-     * or it has been away for so long that this node joins the rival instead.
+     * Returns whether a node without a Raft state will not return to the forced cluster: either that cluster is gone, or
+     * the node is about to join the rival, which it cannot do while it blocks those managers.
      */
-    private boolean hasLostForcedCluster(boolean hasRival) {
-        boolean hasForcerLeft = evidence.others().stream()
-                .anyMatch(report -> isFromForcerHost(report) && !report.isFrom(fork.forcerId()));
-        return evidence.own().hasDiscardedState() && (hasForcerLeft || (hasRival && evidence.acceptsOlderState()));
+    private boolean hasLostForcedCluster(Fork next) {
+        // A daemon that is stopping can look as if it had discarded its state.
+        return evidence.own().hasDiscardedState()
+                && evidence.activity() != Evidence.Activity.UNKNOWN
+                && (isForcedClusterGone(next)
+                        || evidence.rivalsOf(next).stream().anyMatch(evidence::mayJoin));
+    }
+
+    /** A survivor goes by the forcer. The forcer goes by the managers that it has let in, which may have evicted it. */
+    private boolean isForcedClusterGone(Fork next) {
+        if (!isFromForcerHost(evidence.own())) {
+            return evidence.others().stream()
+                    .anyMatch(report -> isFromForcerHost(report) && !report.isFrom(fork.forcerId()));
+        }
+        List<OldManager> followers =
+                next.managers().stream().filter(OldManager::followsForcer).toList();
+        return !followers.isEmpty() && followers.stream().allMatch(this::hasLeftSwarm);
+    }
+
+    private boolean hasLeftSwarm(OldManager manager) {
+        return evidence.findReport(manager)
+                .filter(report -> !report.isFrom(manager.id()))
+                .isPresent();
     }
 
     private boolean isFromForcerHost(ManagerReport report) {

@@ -14,7 +14,7 @@ import java.util.Set;
  *
  * @param own this agent's own report
  * @param activity what is happening to this host's node
- * @param acceptsOlderState whether a rejoin has stopped waiting for the newest Raft state
+ * @param minEpochToJoin the lowest epoch that the side to join may have; empty unless the node is rejoining
  * @param swarmPort the port on which this host's manager listens
  * @param listedNodes the IDs of all nodes that this node's leader lists; empty without a leader
  * @param others the recent reports of other agents, with verified signatures
@@ -25,7 +25,7 @@ public record Evidence(
         Timestamp now,
         ManagerReport own,
         Activity activity,
-        boolean acceptsOlderState,
+        Optional<Long> minEpochToJoin,
         int swarmPort,
         Optional<Set<String>> listedNodes,
         List<ManagerReport> others,
@@ -55,6 +55,11 @@ public record Evidence(
                 .or(() -> others.stream()
                         .filter(report -> report.isFromHostAt(manager.endpoint()))
                         .findFirst());
+    }
+
+    /** Returns whether this node is rejoining, and would accept the side that the report is from. */
+    boolean mayJoin(ManagerReport report) {
+        return minEpochToJoin.filter(epoch -> report.epoch() >= epoch).isPresent();
     }
 
     List<ManagerReport> rivalsOf(Fork fork) {

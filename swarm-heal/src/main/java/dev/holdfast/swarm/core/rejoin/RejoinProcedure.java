@@ -84,8 +84,13 @@ public record RejoinProcedure(World world, ActionHistory.Entry leaveEntry, Opera
         return Optional.of(new RejoinProcedure(world, leaveEntry, (Operation.Leave) leaveEntry.operation(), steps));
     }
 
+    /** Returns the lowest epoch of a side that the node may join now. */
+    public long minEpochToJoin() {
+        return acceptsOlderState() ? 0 : leave.epoch();
+    }
+
     /** Returns whether the node has waited long enough for the newest Raft state, and may join a side without it. */
-    public boolean acceptsOlderState() {
+    private boolean acceptsOlderState() {
         return leaveEntry.endedAt().hasReachedAge(NEWEST_STATE_ONLY_PERIOD, world.now());
     }
 

@@ -77,9 +77,7 @@ public final class QuarantineRound {
                 world.now(),
                 OwnManagerReport.of(world, logEnd),
                 findActivity(world),
-                RejoinProcedure.findInProgress(world)
-                        .filter(RejoinProcedure::acceptsOlderState)
-                        .isPresent(),
+                RejoinProcedure.findInProgress(world).map(RejoinProcedure::minEpochToJoin),
                 world.swarmPort(),
                 world.docker()
                         .snapshotWithLeader()

@@ -89,7 +89,7 @@ final class QuarantineFixture {
     final Map<String, PortOutcome> ports = new HashMap<>();
     final Set<String> removedNodes = new HashSet<>();
     Activity activity = Activity.IN_SWARM;
-    boolean acceptsOlderState;
+    Optional<Long> minEpochToJoin = Optional.empty();
     Optional<String> yieldObstacle = Optional.empty();
     QuarantineState state;
     private Timestamp now = new Timestamp(0, Instant.EPOCH);
@@ -170,7 +170,7 @@ final class QuarantineFixture {
                             now,
                             own.build(),
                             activity,
-                            acceptsOlderState,
+                            minEpochToJoin,
                             2377,
                             own.leader.map(_ -> listed),
                             others.stream().map(Report::build).toList(),

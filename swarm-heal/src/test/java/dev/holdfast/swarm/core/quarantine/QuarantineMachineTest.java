@@ -353,9 +353,10 @@ class QuarantineMachineTest {
     void keepsBlockOfRejoiningSurvivorWhileItWaitsForForcedCluster() {
         QuarantineFixture forcer = forced("345", "2");
         QuarantineFixture survivor = rejoiningSurvivorOf(forcer);
+        survivor.minEpochToJoin = Optional.of(1L);
         assertThat(survivor.run(60).blocked()).isEqualTo("345");
 
-        survivor.acceptsOlderState = true;
+        survivor.minEpochToJoin = Optional.of(0L);
         assertThat(survivor.run(1).blocked()).isEmpty();
 
         survivor.others.add(forcer.own);
@@ -366,7 +367,7 @@ class QuarantineMachineTest {
     void restoresBlockOfRejoiningSurvivorThatHadMerged() {
         QuarantineFixture forcer = forced("345", "2");
         QuarantineFixture survivor = rejoiningSurvivorOf(forcer);
-        survivor.acceptsOlderState = true;
+        survivor.minEpochToJoin = Optional.of(0L);
         assertThat(survivor.run(1).blocked()).isEmpty();
 
         forcer.own.members = "12";
@@ -384,6 +385,49 @@ class QuarantineMachineTest {
 
         survivor.report("1", "").discarded = true;
         assertThat(survivor.run(1).blocked()).isEmpty();
+    }
+
+    @Test
+    void endsBlockOfEvictedForcerOnlyWhenItsFollowerHasLeft() {
+        QuarantineFixture forcer = evictedForcer();
+        assertThat(forcer.run(60).blocked()).isEqualTo("345");
+
+        Report follower = forcer.report("2", "2").ledBy("2", "2");
+        assertThat(forcer.run(1).blocked()).isEqualTo("345");
+
+        follower.discarded = true;
+        follower.leader = Optional.empty();
+        forcer.activity = Activity.UNKNOWN;
+        assertThat(forcer.run(1).blocked()).isEqualTo("345");
+
+        forcer.activity = Activity.IN_SWARM;
+        assertThat(forcer.run(1).blocked()).isEmpty();
+    }
+
+    @Test
+    void endsBlockOfEvictedForcerBeforeItJoinsOldMajority() {
+        QuarantineFixture forcer = evictedForcer();
+        forcer.own.keepsNode = false;
+        forcer.activity = Activity.REJOINING;
+        forcer.minEpochToJoin = Optional.of(2L);
+        assertThat(forcer.run(60).blocked()).isEqualTo("345");
+
+        forcer.minEpochToJoin = Optional.of(0L);
+        assertThat(forcer.run(1).blocked()).isEmpty();
+    }
+
+    /** Returns manager 1, which manager 2 has joined and then evicted, and which hears only from the old majority. */
+    private static QuarantineFixture evictedForcer() {
+        QuarantineFixture forcer = forced("345", "2");
+        forcer.own.members = "12";
+        forcer.own.reachable = "12";
+        forcer.run(1);
+        forcer.own.leader = Optional.empty();
+        forcer.own.logEnd = Optional.empty();
+        forcer.own.discarded = true;
+        forcer.own.keepsNode = true;
+        forcer.report("3", "12345").ledBy("3", "345");
+        return forcer;
     }
 
     /** Returns manager 2, which has left to rejoin the forced cluster, and hears only from the old majority. */
