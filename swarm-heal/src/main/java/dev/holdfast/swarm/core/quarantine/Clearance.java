@@ -31,7 +31,7 @@ record Clearance(Fork fork, Evidence evidence, Map<Endpoint, PortWatch> ports, S
         }
         // A survivor cannot know whether the forced recovery took place, so it must not tell others to end the block.
         boolean isAbandoned =
-                !isKeptElsewhere() && ((!isForcer && hasRival && isUnforced()) || hasLostForcedCluster(next));
+                !isForcer && !isKeptElsewhere() && ((hasRival && isUnforced()) || hasLostForcedCluster(next));
         boolean isFinished = (next.released() || next.blocked().isEmpty())
                 && next.outstanding().stream().allMatch(manager -> manager.status() == Status.REMOVED);
         return isAbandoned || isFinished ? Optional.empty() : Optional.of(next);
@@ -64,32 +64,14 @@ record Clearance(Fork fork, Evidence evidence, Map<Endpoint, PortWatch> ports, S
     }
 
     /**
-     * Returns whether a node without a Raft state will not return to the forced cluster: either that cluster is gone, or
-     * the node is about to join the rival, which it cannot do while it blocks those managers.
+     * Returns whether a node without a Raft state has to stop waiting for the forced cluster: either the forcer has left
+     * the Swarm, or a rejoin may choose the rival, which the node cannot join while it blocks those managers.
      */
     private boolean hasLostForcedCluster(Fork next) {
-        // A daemon that is stopping can look as if it had discarded its state.
+        boolean hasForcerLeft = evidence.others().stream()
+                .anyMatch(report -> isFromForcerHost(report) && !report.isFrom(fork.forcerId()));
         return evidence.own().hasDiscardedState()
-                && evidence.activity() != Evidence.Activity.UNKNOWN
-                && (isForcedClusterGone(next)
-                        || evidence.rivalsOf(next).stream().anyMatch(evidence::mayJoin));
-    }
-
-    /** A survivor goes by the forcer. The forcer goes by the managers that it has let in, which may have evicted it. */
-    private boolean isForcedClusterGone(Fork next) {
-        if (!isFromForcerHost(evidence.own())) {
-            return evidence.others().stream()
-                    .anyMatch(report -> isFromForcerHost(report) && !report.isFrom(fork.forcerId()));
-        }
-        List<OldManager> followers =
-                next.managers().stream().filter(OldManager::followsForcer).toList();
-        return !followers.isEmpty() && followers.stream().allMatch(this::hasLeftSwarm);
-    }
-
-    private boolean hasLeftSwarm(OldManager manager) {
-        return evidence.findReport(manager)
-                .filter(report -> !report.isFrom(manager.id()))
-                .isPresent();
+                && (hasForcerLeft || evidence.rivalsOf(next).stream().anyMatch(evidence::mayJoin));
     }
 
     private boolean isFromForcerHost(ManagerReport report) {

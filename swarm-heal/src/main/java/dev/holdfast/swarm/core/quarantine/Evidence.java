@@ -14,7 +14,7 @@ import java.util.Set;
  *
  * @param own this agent's own report
  * @param activity what is happening to this host's node
- * @param minEpochToJoin the lowest epoch that the side to join may have; empty unless the node is rejoining
+ * @param minEpochToJoin the epoch below which a rejoin still rejects a side; empty unless the node is rejoining
  * @param swarmPort the port on which this host's manager listens
  * @param listedNodes the IDs of all nodes that this node's leader lists; empty without a leader
  * @param others the recent reports of other agents, with verified signatures
@@ -57,7 +57,7 @@ public record Evidence(
                         .findFirst());
     }
 
-    /** Returns whether this node is rejoining, and would accept the side that the report is from. */
+    /** Returns whether this node is rejoining, and is not waiting for a higher epoch than the report's. */
     boolean mayJoin(ManagerReport report) {
         return minEpochToJoin.filter(epoch -> report.epoch() >= epoch).isPresent();
     }

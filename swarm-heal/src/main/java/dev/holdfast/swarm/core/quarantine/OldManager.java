@@ -68,11 +68,6 @@ public record OldManager(String id, String host, Endpoint endpoint, Set<String> 
         };
     }
 
-    /** Returns whether the manager has become a member of the forced cluster, or is about to. */
-    boolean followsForcer() {
-        return status == Status.ADMITTED || status == Status.MERGED;
-    }
-
     /** Returns whether the manager may still have a Raft state of its own. */
     boolean isOutstanding() {
         return status != Status.MERGED && status != Status.LEFT;

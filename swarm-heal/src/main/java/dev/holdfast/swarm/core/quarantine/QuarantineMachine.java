@@ -182,9 +182,13 @@ public final class QuarantineMachine {
                     && holder.side().isPresent()
                     && holder.isFromAnyOf(quarantine.decision().orElseThrow().winners());
         }
-        return own.side().isPresent()
-                ? own.hasSameLeaderAs(holder)
-                : fork.managers().stream().anyMatch(this::isInvitedAs);
+        if (own.side().isPresent()) {
+            return own.hasSameLeaderAs(holder);
+        }
+        boolean isReturningForcer = evidence.activity() == Activity.REJOINING
+                && holder.side().isPresent()
+                && fork.forcerEndpoint().filter(own::isFromHostAt).isPresent();
+        return isReturningForcer || fork.managers().stream().anyMatch(this::isInvitedAs);
     }
 
     /** Returns whether this host is the old manager, and is expected in the forced cluster. */

@@ -84,7 +84,7 @@ public record RejoinProcedure(World world, ActionHistory.Entry leaveEntry, Opera
         return Optional.of(new RejoinProcedure(world, leaveEntry, (Operation.Leave) leaveEntry.operation(), steps));
     }
 
-    /** Returns the lowest epoch of a side that the node may join now. */
+    /** Returns the epoch that the node is waiting for, or 0 once it has stopped waiting. */
     public long minEpochToJoin() {
         return acceptsOlderState() ? 0 : leave.epoch();
     }

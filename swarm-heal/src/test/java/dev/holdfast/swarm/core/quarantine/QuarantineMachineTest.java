@@ -387,33 +387,26 @@ class QuarantineMachineTest {
         assertThat(survivor.run(1).blocked()).isEmpty();
     }
 
+    /** Docker can look like a worker for most of a minute after it has forced a new cluster. */
     @Test
-    void endsBlockOfEvictedForcerOnlyWhenItsFollowerHasLeft() {
+    void keepsBlockOfForcerThatOnlySeemsToHaveLostItsState() {
         QuarantineFixture forcer = evictedForcer();
+        forcer.report("2", "").discarded = true;
+
         assertThat(forcer.run(60).blocked()).isEqualTo("345");
-
-        Report follower = forcer.report("2", "2").ledBy("2", "2");
-        assertThat(forcer.run(1).blocked()).isEqualTo("345");
-
-        follower.discarded = true;
-        follower.leader = Optional.empty();
-        forcer.activity = Activity.UNKNOWN;
-        assertThat(forcer.run(1).blocked()).isEqualTo("345");
-
-        forcer.activity = Activity.IN_SWARM;
-        assertThat(forcer.run(1).blocked()).isEmpty();
     }
 
     @Test
-    void endsBlockOfEvictedForcerBeforeItJoinsOldMajority() {
+    void blocksOldMajorityUnlessRejoiningForcerMayJoinIt() {
         QuarantineFixture forcer = evictedForcer();
+        Quarantine copy = forcer.quarantine();
         forcer.own.keepsNode = false;
         forcer.activity = Activity.REJOINING;
-        forcer.minEpochToJoin = Optional.of(2L);
-        assertThat(forcer.run(60).blocked()).isEqualTo("345");
-
         forcer.minEpochToJoin = Optional.of(0L);
         assertThat(forcer.run(1).blocked()).isEmpty();
+
+        forcer.report("2", "2").ledBy("2", "2").stored = copy;
+        assertThat(forcer.run(1).blocked()).isEqualTo("345");
     }
 
     /** Returns manager 1, which manager 2 has joined and then evicted, and which hears only from the old majority. */
