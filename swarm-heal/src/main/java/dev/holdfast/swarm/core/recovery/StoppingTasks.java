@@ -4,7 +4,6 @@ import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.Workload;
-import dev.holdfast.swarm.core.peer.Heartbeat;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.World;
 import java.time.Duration;
@@ -48,18 +47,19 @@ final class StoppingTasks {
     /** Returns whether the node may run tasks that the leader does not list, and its agent has not ruled that out. */
     private static boolean mayHaveUnknownTasks(SwarmNode node, Workload workload, World world) {
         boolean hasReported = world.runningServicesOn(node).isPresent();
+        boolean hasJustStarted = world.transientState().startedAt().isYoungerThan(SwarmSnapshot.MAX_AGE, world.now());
+        if (!hasReported && hasJustStarted) {
+            return true;
+        }
         if (!node.isDrained()) {
             // If the leader lists no task at all on the node, it may have forgotten them during a long absence.
             return !hasReported && workload.tasks().stream().noneMatch(task -> task.isOn(node.id()));
         }
         // An agent that still follows its old leader may not have listed all of its containers.
-        Heartbeat report = NodeLookup.currentReport(node, world).orElse(null);
-        if (report != null
-                && report.containers().runningServices().isEmpty()
-                && !report.swarm().leaderId().equals(world.docker().lastLeaderId())) {
-            return true;
-        }
-        boolean hasJustStarted = world.transientState().startedAt().isYoungerThan(SwarmSnapshot.MAX_AGE, world.now());
-        return !hasReported && hasJustStarted;
+        return NodeLookup.currentReport(node, world)
+                .filter(report -> report.containers().runningServices().isEmpty())
+                .filter(report ->
+                        !report.swarm().leaderId().equals(world.docker().lastLeaderId()))
+                .isPresent();
     }
 }
