@@ -71,6 +71,42 @@ class LosslessOutageSoakTest {
         cluster.assertNothingLost();
     }
 
+    /** A container that is slow to stop keeps the survivor's Docker down for longer than an election takes. */
+    @Test
+    void twoHostsReturnWhileSurvivorRestartsDocker(Lab lab) {
+        LosslessCluster cluster = LosslessCluster.ofThree(lab);
+        Dockerd survivor = cluster.engine("m1");
+        List<Dockerd> lost = cluster.except(List.of(survivor));
+        survivor.docker("run", "-d", "--stop-timeout=50", Dockerd.IMAGE, "sleep", "3600");
+        changeBeforeOutage(cluster);
+        cluster.machines.powerOff(lost);
+        survivor.awaitForceCall(LIMIT);
+        waitFor("the restart of Docker", LIMIT).until(() -> survivor.hasLogged("Processing signal"));
+        cluster.machines.powerOn(lost);
+        // Whichever leader these two hosts see first must keep the change.
+        cluster.addSecret(lost, "after-return");
+        cluster.assertNothingLost();
+    }
+
+    /** The quarantine ends because Docker is stopped on the lost hosts, which the survivor thus never evicts. */
+    @Test
+    void survivorLosesPowerBeforeItHasEvictedTheOthers(Lab lab) {
+        LosslessCluster cluster = LosslessCluster.ofThree(lab);
+        List<Dockerd> survivor = cluster.engines("m1");
+        List<Dockerd> lost = cluster.except(survivor);
+        changeBeforeOutage(cluster);
+        cluster.machines.powerOff(lost);
+        cluster.awaitRecovery(survivor, LIMIT);
+        lost.forEach(engine -> engine.host().link().restore());
+        waitFor("the quarantine to end", LIMIT)
+                .until(() -> !cluster.agent(survivor.getFirst()).hasQuarantine());
+        cluster.machines.powerOff(survivor);
+        cluster.machines.powerOn(lost);
+        cluster.addSecret(lost, "without-survivor");
+        cluster.machines.powerOn(survivor);
+        cluster.assertNothingLost();
+    }
+
     @Test
     @Order(1)
     void oneHostReturnsTenMinutesBeforeTheOthers(Lab lab) {

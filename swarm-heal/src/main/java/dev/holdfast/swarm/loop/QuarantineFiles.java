@@ -21,7 +21,7 @@ record QuarantineFiles(StateDirectory directory) {
     static final String RECORD = "quarantine.json";
     static final String BASELINE = "baseline.json";
 
-    /** Has a line with an address and a port for each block. */
+    /** Has a line with an address and a port for each block that must exist after a boot. */
     static final String BLOCKS = "quarantine.blocks";
 
     private static final Logger LOG = LoggerFactory.getLogger(QuarantineFiles.class);
@@ -61,7 +61,8 @@ record QuarantineFiles(StateDirectory directory) {
      * look like a lost record.
      */
     void save(Quarantine quarantine) throws IOException {
-        String lines = quarantine.blocks().stream()
+        Quarantine afterRestart = quarantine.afterRestart();
+        String lines = afterRestart.blocks().stream()
                 .map(block -> block.address() + " " + block.port() + "\n")
                 .sorted()
                 .collect(Collectors.joining());
@@ -72,7 +73,7 @@ record QuarantineFiles(StateDirectory directory) {
             } else {
                 directory.replace(BLOCKS, lines.getBytes(StandardCharsets.UTF_8));
             }
-            SavedJoinTokens.keepForQuarantine(directory, quarantine.phase() == Quarantine.Phase.ACTIVE);
+            SavedJoinTokens.keepForQuarantine(directory, afterRestart.phase() == Quarantine.Phase.ACTIVE);
             if (quarantine.phase() == Quarantine.Phase.NONE) {
                 directory.delete(RECORD);
             }

@@ -70,7 +70,8 @@ final class QuarantineKeeper {
         installed.addAll(files.loadBlocks());
         this.inSync = stored.phase() == Quarantine.Phase.NONE && installed.isEmpty();
         installed.addAll(stored.blocks());
-        world.apply(new Observation.QuarantineChanged(QuarantineTracking.restore(stored, savedBaseline)));
+        world.apply(new Observation.QuarantineChanged(
+                QuarantineTracking.restore(stored, savedBaseline).with(stored.afterRestart())));
     }
 
     /** Advances the quarantine, and applies any change in the background. Called once in each round. */

@@ -98,10 +98,25 @@ class QuarantineKeeperTest {
     }
 
     @Test
-    void removesRulesAndTheirListWhenOldManagersAreCleared() {
+    void removesRulesWhenOldManagersAreClearedButKeepsThemForTheNextStart() {
         force();
         fixture.swarmPorts = PortOutcome.REFUSED;
         fixture.runSeconds(65);
+
+        assertThat(blocked).isEmpty();
+        assertThat(files.readText(QuarantineFiles.BLOCKS)).isEqualTo("10.0.0.2 2377\n10.0.0.3 2377\n");
+
+        fixture.restart().runSeconds(1);
+        assertThat(blocked).isEqualTo(LOST);
+        fixture.runSeconds(65);
+        assertThat(blocked).isEmpty();
+    }
+
+    @Test
+    void deletesListOfRulesOnceOldManagersHaveRejoined() {
+        force();
+        fixture.dockerReplies = () -> SwarmFixtures.hasLeader(/* count= */ 3, /* leader= */ 1);
+        fixture.runSeconds(10);
 
         assertThat(blocked).isEmpty();
         assertThat(files.read(QuarantineFiles.BLOCKS)).isEmpty();

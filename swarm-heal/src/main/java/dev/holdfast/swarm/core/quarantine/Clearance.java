@@ -25,21 +25,44 @@ record Clearance(Fork fork, Evidence evidence, Map<Endpoint, PortWatch> ports, S
         boolean hasRival = !evidence.rivalsOf(next).isEmpty();
         boolean isForcer = evidence.own().isFrom(fork.forcerId());
         boolean releasedElsewhere = copies().anyMatch(Fork::released);
-        boolean hasNothingToLose = !hasRival && winners.isEmpty() && next.isQuorumRuledOut();
+        boolean hasNothingToLose =
+                !hasRival && winners.isEmpty() && next.isQuorumRuledOut() && !evidence.awaitsForcerOf(next);
         if (releasedElsewhere || hasNothingToLose || (isForcer && blocksOwnCluster())) {
             next = next.release();
         }
         // A survivor cannot know whether the forced recovery took place, so it must not tell others to end the block.
-        boolean isAbandoned =
-                !isForcer && !isKeptElsewhere() && ((hasRival && isUnforced()) || hasLostForcedCluster(next));
+        boolean isAbandoned = !isForcer
+                && (isLeftOut() || (!isKeptElsewhere() && ((hasRival && isUnforced()) || hasLostForcedCluster(next))));
         boolean isFinished = (next.released() || next.blocked().isEmpty())
                 && next.outstanding().stream().allMatch(manager -> manager.status() == Status.REMOVED);
         return isAbandoned || isFinished ? Optional.empty() : Optional.of(next);
     }
 
-    /** Returns the copies of this fork that other managers have stored. */
+    /** Returns the copies of this fork that other managers have stored, and that are not outdated. */
     private Stream<Fork> copies() {
-        return evidence.others().stream().flatMap(report -> report.findFork(fork.id()).stream());
+        return evidence.others().stream()
+                .filter(report -> !hasMovedOn(report))
+                .flatMap(report -> report.findFork(fork.id()).stream());
+    }
+
+    /** Returns whether the report shows that the old cluster has had a leader since the forced recovery. */
+    private boolean hasMovedOn(ManagerReport report) {
+        return fork.isRival(report, evidence.own())
+                || (report.epoch() < fork.epoch()
+                        && fork.concerns(report)
+                        && isNewer(report).orElse(false));
+    }
+
+    /**
+     * Returns whether the forcer has found this node to be ahead, because it took part in an election just before it
+     * copied the fork. The old cluster then needs its leader back, so that the two sides can be compared.
+     */
+    private boolean isLeftOut() {
+        return evidence.others().stream()
+                .filter(report -> report.isFrom(fork.forcerId()))
+                .flatMap(report -> report.findFork(fork.id()).stream())
+                .flatMap(copy -> copy.managers().stream())
+                .anyMatch(manager -> evidence.own().isFrom(manager.id()) && manager.status() == Status.AHEAD);
     }
 
     /**
@@ -154,7 +177,8 @@ record Clearance(Fork fork, Evidence evidence, Map<Endpoint, PortWatch> ports, S
             return Optional.of(Status.AHEAD);
         }
         if (manager.status() == Status.SURVIVOR || manager.status() == Status.BEHIND) {
-            if (report.findFork(fork.id()).isPresent()) {
+            boolean isDue = manager.status() == Status.SURVIVOR || !evidence.awaitsForcerOf(fork);
+            if (isDue && report.findFork(fork.id()).isPresent()) {
                 return Optional.of(Status.ADMITTED);
             }
             if (manager.status() == Status.SURVIVOR) {

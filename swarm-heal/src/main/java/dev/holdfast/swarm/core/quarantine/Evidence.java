@@ -15,6 +15,8 @@ import java.util.Set;
  * @param own this agent's own report
  * @param activity what is happening to this host's node
  * @param minEpochToJoin the epoch below which a rejoin still rejects a side; empty unless the node is rejoining
+ * @param awaitedForcers the forcers for which returning managers have to wait: this node until its recovery has
+ *     restarted Docker, or another node that still decides about its own quarantine
  * @param swarmPort the port on which this host's manager listens
  * @param listedNodes the IDs of all nodes that this node's leader lists; empty without a leader
  * @param others the recent reports of other agents, with verified signatures
@@ -26,6 +28,7 @@ public record Evidence(
         ManagerReport own,
         Activity activity,
         Optional<Long> minEpochToJoin,
+        Set<String> awaitedForcers,
         int swarmPort,
         Optional<Set<String>> listedNodes,
         List<ManagerReport> others,
@@ -60,6 +63,16 @@ public record Evidence(
     /** Returns whether this node is rejoining, and is not waiting for a higher epoch than the report's. */
     boolean mayJoin(ManagerReport report) {
         return minEpochToJoin.filter(epoch -> report.epoch() >= epoch).isPresent();
+    }
+
+    /**
+     * Returns whether it is too early to let in the managers that have nothing to lose. A forcer cannot evict them while
+     * it restarts Docker, so they would elect a leader and accept changes, which it would then discard. As long as they
+     * wait, they copy the fork and block each other. A manager without an agent cannot do that, and is never held up.
+     */
+    boolean awaitsForcerOf(Fork fork) {
+        return awaitedForcers.contains(fork.forcerId())
+                && fork.managers().stream().noneMatch(manager -> manager.status() == OldManager.Status.RESTARTED);
     }
 
     List<ManagerReport> rivalsOf(Fork fork) {

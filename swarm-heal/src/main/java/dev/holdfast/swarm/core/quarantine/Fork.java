@@ -131,6 +131,36 @@ public record Fork(
                 /* released= */ true);
     }
 
+    /**
+     * Returns the fork after the forcer has been away, and could not evict anyone. If enough old managers are left for a
+     * quorum, they may have been changed meanwhile, so they are blocked until they have been cleared again.
+     */
+    Fork afterAbsence() {
+        List<OldManager> remaining = outstanding().stream()
+                .filter(manager -> manager.status() != Status.REMOVED)
+                .toList();
+        if (remaining.size() < quorum) {
+            return this;
+        }
+        // A release has settled what spoke against the old managers until then.
+        List<OldManager> next = managers.stream()
+                .map(manager -> remaining.contains(manager) && (released || manager.isCleared(/* contested= */ false))
+                        ? manager.withStatus(Status.LOST)
+                        : manager)
+                .toList();
+        return new Fork(
+                id,
+                forcerId,
+                forcerEndpoint,
+                epoch,
+                logEnd,
+                baseline,
+                quorum,
+                next,
+                contested && !released,
+                /* released= */ false);
+    }
+
     Fork with(List<OldManager> newManagers, boolean isContested) {
         return new Fork(
                 id, forcerId, forcerEndpoint, epoch, logEnd, baseline, quorum, newManagers, isContested, released);

@@ -6,6 +6,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -108,6 +109,19 @@ public record Quarantine(
     public Quarantine withCanceled(long forkId) {
         return withForks(forks.stream()
                 .map(fork -> fork.id() == forkId ? fork.release() : fork)
+                .toList());
+    }
+
+    /** Returns the record that applies when the host or the agent starts, and nobody has watched the old managers. */
+    public Quarantine afterRestart() {
+        return afterAbsence(_ -> true);
+    }
+
+    /** Applies {@link Fork#afterAbsence} to the selected forks that this node has forced. */
+    Quarantine afterAbsence(Predicate<Fork> selected) {
+        return withForks(forks.stream()
+                .map(fork ->
+                        nodeId.equals(Optional.of(fork.forcerId())) && selected.test(fork) ? fork.afterAbsence() : fork)
                 .toList());
     }
 

@@ -49,6 +49,7 @@ public final class QuarantineMachine {
 
     private QuarantineState run() {
         Quarantine quarantine = followOwnNode(before.quarantine());
+        quarantine = quarantine.afterAbsence(this::hasOutlivedRelease);
         quarantine = followDecisions(quarantine);
         quarantine = copyForks(quarantine);
         quarantine = clearManagers(quarantine);
@@ -92,6 +93,14 @@ public final class QuarantineMachine {
                 keepsBlocks ? quarantine.forks() : List.of(),
                 quarantine.decision().filter(_ -> keepsDecision),
                 keepsBlocks ? quarantine.unexplainedBlocks() : Set.of());
+    }
+
+    /** Returns whether the old managers have a leader while the forced cluster, which was to evict them, has none. */
+    private boolean hasOutlivedRelease(Fork fork) {
+        return fork.released()
+                && own.side().isEmpty()
+                && own.epoch() >= fork.epoch()
+                && evidence.rivalsOf(fork).stream().anyMatch(rival -> rival.isEvictableBy(own));
     }
 
     /** Drops a decision that has served its purpose, copies a newer one, and ends the blocks that it names. */
@@ -326,7 +335,7 @@ public final class QuarantineMachine {
                             .sorted()
                             .toList());
         }
-        if (!unverified.isEmpty()) {
+        if (!unverified.isEmpty() && quarantine.forks().stream().noneMatch(evidence::awaitsForcerOf)) {
             return Situation.of(Kind.UNVERIFIED, unverified);
         }
         return blocked.isEmpty() ? Situation.NONE : Situation.of(Kind.WAITING, hostsOf(blocked.stream()));

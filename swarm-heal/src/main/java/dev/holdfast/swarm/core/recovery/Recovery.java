@@ -160,6 +160,20 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
         return isInProgress(world) || isRunning(Action.FORCE, world);
     }
 
+    /**
+     * Returns whether this host is forcing a new cluster, or has yet to lead it again after the restart of Docker. A
+     * recovery that has stopped making progress does not count.
+     */
+    public static boolean isBeforeStableLeader(World world) {
+        return isRunning(Action.FORCE, world)
+                || afterLastForce(world)
+                        .filter(last -> last.forceEntry.mayHaveSucceeded()
+                                && last.isOpen()
+                                && last.lastProgress().isYoungerThan(Timing.STEP, world.now())
+                                && (last.willRestartSoon() || !world.hasLeader()))
+                        .isPresent();
+    }
+
     static boolean isRunning(Action action, World world) {
         return world.history().running(action).isPresent();
     }

@@ -10,11 +10,13 @@ import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.quarantine.Baseline;
 import dev.holdfast.swarm.core.quarantine.Evidence;
 import dev.holdfast.swarm.core.quarantine.Evidence.Activity;
+import dev.holdfast.swarm.core.quarantine.Fork;
 import dev.holdfast.swarm.core.quarantine.ManagerReport;
 import dev.holdfast.swarm.core.quarantine.OldManager;
 import dev.holdfast.swarm.core.quarantine.Quarantine;
 import dev.holdfast.swarm.core.quarantine.QuarantineMachine;
 import dev.holdfast.swarm.core.quarantine.QuarantineState;
+import dev.holdfast.swarm.core.recovery.Recovery;
 import dev.holdfast.swarm.core.rejoin.RejoinProcedure;
 import dev.holdfast.swarm.core.rejoin.YieldRule;
 import dev.holdfast.swarm.core.time.Timed;
@@ -32,6 +34,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Advances the quarantine once in each reconciliation round. It is not a rule, because an action has to wait for the
@@ -44,6 +47,9 @@ public final class QuarantineRound {
 
     /** A stopping daemon reports that it is in no Swarm too. */
     private static final Duration INACTIVE_DEBOUNCE = Duration.ofMinutes(1);
+
+    /** An agent that has crashed is back within this time. */
+    private static final Duration AGENT_RESTART_TIME = Duration.ofSeconds(20);
 
     private QuarantineRound() {}
 
@@ -78,6 +84,7 @@ public final class QuarantineRound {
                 OwnManagerReport.of(world, logEnd),
                 findActivity(world),
                 RejoinProcedure.findInProgress(world).map(RejoinProcedure::minEpochToJoin),
+                findAwaitedForcers(world, others),
                 world.swarmPort(),
                 world.docker()
                         .snapshotWithLeader()
@@ -86,6 +93,26 @@ public final class QuarantineRound {
                 others,
                 probes,
                 YieldRule.findObstacle(world));
+    }
+
+    /** Only a forcer knows when it is ready, so a node that has not joined it yet follows it while its agent runs. */
+    private static Set<String> findAwaitedForcers(World world, List<ManagerReport> others) {
+        return Stream.concat(
+                        world.quarantine().forks().stream(), others.stream().flatMap(report -> report.forks().stream()))
+                .filter(fork -> world.quarantine().nodeId().equals(Optional.of(fork.forcerId()))
+                        ? Recovery.isBeforeStableLeader(world)
+                        : !world.hasLeader() && isKeptByForcer(fork, world))
+                .map(Fork::forcerId)
+                .collect(Collectors.toSet());
+    }
+
+    private static boolean isKeptByForcer(Fork fork, World world) {
+        return fork.forcerEndpoint()
+                .flatMap(world.peers()::agentAt)
+                .flatMap(world.peers()::findByName)
+                .filter(peer -> peer.reportedAt().isYoungerThan(AGENT_RESTART_TIME, world.now())
+                        && peer.report().healing().forces().isQuarantine(Quarantine.Phase.ACTIVE))
+                .isPresent();
     }
 
     private static Activity findActivity(World world) {

@@ -90,6 +90,7 @@ final class QuarantineFixture {
     final Set<String> removedNodes = new HashSet<>();
     Activity activity = Activity.IN_SWARM;
     Optional<Long> minEpochToJoin = Optional.empty();
+    Set<String> awaitedForcers = Set.of();
     Optional<String> yieldObstacle = Optional.empty();
     QuarantineState state;
     private Timestamp now = new Timestamp(0, Instant.EPOCH);
@@ -171,6 +172,7 @@ final class QuarantineFixture {
                             own.build(),
                             activity,
                             minEpochToJoin,
+                            awaitedForcers,
                             2377,
                             own.leader.map(_ -> listed),
                             others.stream().map(Report::build).toList(),

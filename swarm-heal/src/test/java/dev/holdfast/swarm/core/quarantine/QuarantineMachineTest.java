@@ -339,6 +339,97 @@ class QuarantineMachineTest {
         assertThat(forcer.run(1).blocked()).isEqualTo("345");
     }
 
+    /** Returns manager 2, which has come back during the recovery, and has copied the fork. */
+    private QuarantineFixture returnDuringRecovery() {
+        QuarantineFixture returned = new QuarantineFixture(new Report("2", "123"), Quarantine.NONE);
+        host.awaitedForcers = Set.of("1");
+        returned.awaitedForcers = Set.of("1");
+        host.ports.put("2", PortOutcome.OPEN);
+        host.others.add(returned.own);
+        returned.others.add(host.run(1).own);
+        returned.report("3", "123");
+        return returned.run(1);
+    }
+
+    @Test
+    void keepsReturningManagersApartUntilForcerHasRestartedDocker() {
+        QuarantineFixture returned = returnDuringRecovery();
+        assertThat(host.run(60).outcome()).isEqualTo("waiting");
+        assertThat(host.blocked()).isEqualTo("23");
+        assertThat(returned.run(60).blocked()).isEqualTo("3");
+
+        host.awaitedForcers = Set.of();
+        assertThat(host.run(1).blocked()).isEmpty();
+        assertThat(returned.run(1).blocked()).isEmpty();
+    }
+
+    @Test
+    void letsReturningManagersMeetIfForcerIsGone() {
+        QuarantineFixture returned = returnDuringRecovery();
+        returned.others.remove(host.own);
+        returned.awaitedForcers = Set.of();
+        assertThat(returned.run(1).blocked()).isEmpty();
+    }
+
+    @Test
+    void letsReturningManagersMeetIfTheyHadAlreadyElectedLeader() {
+        QuarantineFixture returned = returnDuringRecovery();
+        returned.own.logEnd = Optional.of(new LogPosition(6, 101));
+        assertThat(host.run(1).blocked()).isEqualTo("23");
+        assertThat(returned.run(1).blocked()).isEmpty();
+    }
+
+    @Test
+    void doesNotHoldUpManagerThatReturnsWithoutAgent() {
+        host.awaitedForcers = Set.of("1");
+        host.ports.put("2", PortOutcome.REFUSED);
+        host.run(2).ports.put("2", PortOutcome.OPEN);
+        assertThat(host.run(8).blocked()).isEmpty();
+    }
+
+    @Test
+    void blocksAgainIfOldManagersElectLeaderWhileDockerIsDown() {
+        Report second = host.report("2", "123");
+        assertThat(host.run(1).blocked()).isEmpty();
+
+        host.own.leader = Optional.empty();
+        host.activity = Activity.UNKNOWN;
+        second.ledBy("2", "23").stored = host.quarantine();
+        assertThat(host.run(1).blocked()).isEqualTo("23");
+
+        host.own.ledBy("1", "1");
+        host.activity = Activity.IN_SWARM;
+        assertThat(host.run(1).outcome()).isEqualTo("yields");
+    }
+
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            # members of the forced cluster, removed node, blocked after a restart
+            1,                               0,            23
+            12,                              0,            ''
+            1,                               3,            ''
+            """)
+    void blocksAfterRestartWhileOldManagersCouldStillFormQuorum(String members, String removed, String blocked) {
+        host.report("2", "123");
+        host.removedNodes.add(removed);
+        host.own.members = members;
+        assertThat(host.run(2).blocked()).isEmpty();
+
+        host.others.clear();
+        host.state = QuarantineState.of(host.quarantine().afterRestart());
+        assertThat(host.run(1).blocked()).isEqualTo(blocked);
+    }
+
+    @Test
+    void forgetsAfterRestartThatManagersHadNothingToLose() {
+        returnDuringRecovery();
+        host.others.clear();
+        host.ports.clear();
+        host.awaitedForcers = Set.of();
+        host.state = QuarantineState.of(host.quarantine().afterRestart());
+        assertThat(host.run(1).blocked()).isEqualTo("23");
+    }
+
     @Test
     void endsBlockOfRejoiningSurvivorWhenForcerHasLeft() {
         QuarantineFixture survivor = rejoiningSurvivorOf(forced("345", "2"));
