@@ -77,7 +77,7 @@ class LosslessOutageSoakTest {
         LosslessCluster cluster = LosslessCluster.ofThree(lab);
         Dockerd survivor = cluster.engine("m1");
         List<Dockerd> lost = cluster.except(List.of(survivor));
-        survivor.docker("run", "-d", "--stop-timeout=50", Dockerd.IMAGE, "sleep", "3600");
+        survivor.docker("run", "-d", "--stop-timeout=50", Dockerd.IMAGE, "sh", "-c", "sleep 3600; exit");
         changeBeforeOutage(cluster);
         cluster.machines.powerOff(lost);
         survivor.awaitForceCall(LIMIT);

@@ -23,34 +23,40 @@ record Clearance(Fork fork, Evidence evidence, Map<Endpoint, PortWatch> ports, S
                 .toList();
         Fork next = fork.with(managers, fork.contested() || managers.stream().anyMatch(this::hasKeptRunning));
         boolean hasRival = !evidence.rivalsOf(next).isEmpty();
-        boolean isForcer = evidence.own().isFrom(fork.forcerId());
         boolean releasedElsewhere = copies().anyMatch(Fork::released);
         boolean hasNothingToLose =
                 !hasRival && winners.isEmpty() && next.isQuorumRuledOut() && !evidence.awaitsForcerOf(next);
-        if (releasedElsewhere || hasNothingToLose || (isForcer && blocksOwnCluster())) {
+        if (releasedElsewhere || hasNothingToLose) {
             next = next.release();
         }
+        if (isForcer() && (blocksOwnCluster() || hasTakenEffect(next))) {
+            next = next.releaseForGood();
+        }
         // A survivor cannot know whether the forced recovery took place, so it must not tell others to end the block.
-        boolean isAbandoned = !isForcer
+        boolean isAbandoned = !isForcer()
                 && (isLeftOut() || (!isKeptElsewhere() && ((hasRival && isUnforced()) || hasLostForcedCluster(next))));
         boolean isFinished = (next.released() || next.blocked().isEmpty())
                 && next.outstanding().stream().allMatch(manager -> manager.status() == Status.REMOVED);
         return isAbandoned || isFinished ? Optional.empty() : Optional.of(next);
     }
 
-    /** Returns the copies of this fork that other managers have stored, and that are not outdated. */
-    private Stream<Fork> copies() {
-        return evidence.others().stream()
-                .filter(report -> !hasMovedOn(report))
-                .flatMap(report -> report.findFork(fork.id()).stream());
+    private boolean isForcer() {
+        return evidence.own().isFrom(fork.forcerId());
     }
 
-    /** Returns whether the report shows that the old cluster has had a leader since the forced recovery. */
-    private boolean hasMovedOn(ManagerReport report) {
-        return fork.isRival(report, evidence.own())
-                || (report.epoch() < fork.epoch()
-                        && fork.concerns(report)
-                        && isNewer(report).orElse(false));
+    /** Returns whether the release has evicted so many old managers that the others cannot elect a leader. */
+    private boolean hasTakenEffect(Fork next) {
+        return next.released() && !evidence.awaitsForcerOf(next) && !next.hasQuorumLeftWithout(evidence::isReady);
+    }
+
+    /**
+     * Returns the copies of this fork that other managers have stored. The forcer ignores those of the old cluster, whose
+     * managers cannot evict anyone, and end their blocks when they lose contact with the forcer.
+     */
+    private Stream<Fork> copies() {
+        return evidence.others().stream()
+                .filter(report -> !(isForcer() && report.epoch() < fork.epoch() && fork.concerns(report)))
+                .flatMap(report -> report.findFork(fork.id()).stream());
     }
 
     /**

@@ -4,6 +4,7 @@ import dev.holdfast.swarm.core.cluster.Endpoint;
 import dev.holdfast.swarm.core.cluster.PortOutcome;
 import dev.holdfast.swarm.core.time.Timed;
 import dev.holdfast.swarm.core.time.Timestamp;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -19,6 +20,7 @@ import java.util.Set;
  *     restarted Docker, or another node that still decides about its own quarantine
  * @param swarmPort the port on which this host's manager listens
  * @param listedNodes the IDs of all nodes that this node's leader lists; empty without a leader
+ * @param readyAddresses the addresses of the nodes that this node's leader lists as ready
  * @param others the recent reports of other agents, with verified signatures
  * @param probes the latest probe of each blocked manager's Swarm port
  * @param yieldObstacle why this side may yield only if an operator says so
@@ -31,6 +33,7 @@ public record Evidence(
         Set<String> awaitedForcers,
         int swarmPort,
         Optional<Set<String>> listedNodes,
+        Set<String> readyAddresses,
         List<ManagerReport> others,
         Map<Endpoint, Timed<PortOutcome>> probes,
         Optional<String> yieldObstacle) {
@@ -71,8 +74,12 @@ public record Evidence(
      * wait, they copy the fork and block each other. A manager without an agent cannot do that, and is never held up.
      */
     boolean awaitsForcerOf(Fork fork) {
-        return awaitedForcers.contains(fork.forcerId())
-                && fork.managers().stream().noneMatch(manager -> manager.status() == OldManager.Status.RESTARTED);
+        return awaitedForcers.contains(fork.forcerId()) && !fork.hasManagerWithoutAgent();
+    }
+
+    /** Returns whether the manager's host has a ready node in this node's Swarm, which it gets when it is evicted. */
+    boolean isReady(OldManager manager) {
+        return !Collections.disjoint(manager.addresses(), readyAddresses);
     }
 
     List<ManagerReport> rivalsOf(Fork fork) {

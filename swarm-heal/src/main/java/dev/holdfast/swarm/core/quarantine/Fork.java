@@ -8,6 +8,7 @@ import dev.holdfast.swarm.core.quarantine.OldManager.Status;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
@@ -20,7 +21,7 @@ import java.util.stream.Collectors;
  * @param epoch the epoch that the forced recovery began
  * @param logEnd the end of the forcer's Raft log before the forced recovery; empty if it was unreadable
  * @param baseline the Swarm's contents when the forcer last had a leader, if it could list them
- * @param quorum how many managers the old cluster needs to commit a change
+ * @param quorum how many managers the old cluster needs to commit a change; {@link #NEVER} once the release is final
  * @param contested whether an old manager has shown that it kept running, by a leader, a newer log, or a port that was
  *     open without having been refused. From then on, only a signed report clears a manager
  * @param released whether the block has ended
@@ -36,6 +37,8 @@ public record Fork(
         List<OldManager> managers,
         boolean contested,
         boolean released) {
+
+    private static final int NEVER = Integer.MAX_VALUE;
 
     /** Creates the record. It blocks nobody if the lost managers are too few for a quorum, as with two managers. */
     public static Fork begin(
@@ -131,23 +134,44 @@ public record Fork(
                 /* released= */ true);
     }
 
+    /** Ends the block so that it never begins again, because the old cluster is gone or has been given up. */
+    Fork releaseForGood() {
+        return new Fork(
+                id,
+                forcerId,
+                forcerEndpoint,
+                epoch,
+                logEnd,
+                baseline,
+                NEVER,
+                managers,
+                contested,
+                /* released= */ true);
+    }
+
+    /** Returns whether the managers that may still have the old Raft state, apart from the given ones, are a quorum. */
+    boolean hasQuorumLeftWithout(Predicate<OldManager> isEvicted) {
+        return outstanding().stream()
+                        .filter(manager -> manager.status() != Status.REMOVED && !isEvicted.test(manager))
+                        .count()
+                >= quorum;
+    }
+
+    /** Returns whether a manager has returned without an agent, so that only a quick eviction can protect it. */
+    boolean hasManagerWithoutAgent() {
+        return managers.stream().anyMatch(manager -> manager.status() == Status.RESTARTED);
+    }
+
     /**
      * Returns the fork after the forcer has been away, and could not evict anyone. If enough old managers are left for a
      * quorum, they may have been changed meanwhile, so they are blocked until they have been cleared again.
      */
     Fork afterAbsence() {
-        List<OldManager> remaining = outstanding().stream()
-                .filter(manager -> manager.status() != Status.REMOVED)
-                .toList();
-        if (remaining.size() < quorum) {
+        if (!hasQuorumLeftWithout(_ -> false) || (released && hasManagerWithoutAgent())) {
             return this;
         }
-        // A release has settled what spoke against the old managers until then.
-        List<OldManager> next = managers.stream()
-                .map(manager -> remaining.contains(manager) && (released || manager.isCleared(/* contested= */ false))
-                        ? manager.withStatus(Status.LOST)
-                        : manager)
-                .toList();
+        List<OldManager> next =
+                managers.stream().map(manager -> manager.afterAbsence(released)).toList();
         return new Fork(
                 id,
                 forcerId,

@@ -78,6 +78,21 @@ public record OldManager(String id, String host, Endpoint endpoint, Set<String> 
         return member.id().equals(id) || member.hasEndpoint(endpoint);
     }
 
+    /**
+     * Forgets what may have changed while the forcer was away.
+     *
+     * @param released whether the block had ended. Until then, admitted managers block the others, and evidence against
+     *     a manager still counts
+     */
+    OldManager afterAbsence(boolean released) {
+        boolean isOutdated = switch (status) {
+            case RESTARTED, STOPPED, BEHIND -> true;
+            case SURVIVOR, ADMITTED, AHEAD, YIELDING -> released;
+            case LOST, REMOVED, LEFT, MERGED -> false;
+        };
+        return isOutdated ? withStatus(Status.LOST) : this;
+    }
+
     OldManager withStatus(Status newStatus) {
         return new OldManager(id, host, endpoint, addresses, newStatus);
     }

@@ -108,7 +108,7 @@ public record Quarantine(
     /** Returns the record after the forced recovery that began the fork was canceled. */
     public Quarantine withCanceled(long forkId) {
         return withForks(forks.stream()
-                .map(fork -> fork.id() == forkId ? fork.release() : fork)
+                .map(fork -> fork.id() == forkId ? fork.releaseForGood() : fork)
                 .toList());
     }
 

@@ -122,7 +122,7 @@ public final class QuarantineMachine {
         Set<Long> released = decision.orElseThrow().releasedForks();
         return next.withUnexplainedBlocks(Set.of())
                 .withForks(next.forks().stream()
-                        .map(fork -> released.contains(fork.id()) ? fork.release() : fork)
+                        .map(fork -> released.contains(fork.id()) ? fork.releaseForGood() : fork)
                         .toList());
     }
 
@@ -324,7 +324,10 @@ public final class QuarantineMachine {
         List<String> unverified = hostsOf(blocked.stream()
                 .filter(manager -> ports.containsKey(manager.endpoint())
                         && ports.get(manager.endpoint()).isOpen()));
-        if (!ahead.isEmpty()) {
+        List<Fork> awaiting = quarantine.forks().stream()
+                .filter(fork -> !fork.released() && evidence.awaitsForcerOf(fork))
+                .toList();
+        if (!ahead.isEmpty() && awaiting.stream().noneMatch(Fork::isQuorumRuledOut)) {
             return Situation.of(Kind.NEWER_LOG, ahead);
         }
         if (!quarantine.unexplainedBlocks().isEmpty()) {
@@ -335,7 +338,7 @@ public final class QuarantineMachine {
                             .sorted()
                             .toList());
         }
-        if (!unverified.isEmpty() && quarantine.forks().stream().noneMatch(evidence::awaitsForcerOf)) {
+        if (!unverified.isEmpty() && awaiting.isEmpty()) {
             return Situation.of(Kind.UNVERIFIED, unverified);
         }
         return blocked.isEmpty() ? Situation.NONE : Situation.of(Kind.WAITING, hostsOf(blocked.stream()));

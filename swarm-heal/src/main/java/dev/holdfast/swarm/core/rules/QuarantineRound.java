@@ -90,6 +90,11 @@ public final class QuarantineRound {
                         .snapshotWithLeader()
                         .map(snapshot ->
                                 snapshot.nodes().stream().map(SwarmNode::id).collect(Collectors.toSet())),
+                world.docker().snapshotWithLeader().stream()
+                        .flatMap(snapshot -> snapshot.nodes().stream())
+                        .filter(SwarmNode::isReady)
+                        .flatMap(node -> node.hostAddress().stream())
+                        .collect(Collectors.toSet()),
                 others,
                 probes,
                 YieldRule.findObstacle(world));

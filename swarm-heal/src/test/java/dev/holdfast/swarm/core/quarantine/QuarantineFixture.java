@@ -88,6 +88,7 @@ final class QuarantineFixture {
     final List<Report> others = new ArrayList<>();
     final Map<String, PortOutcome> ports = new HashMap<>();
     final Set<String> removedNodes = new HashSet<>();
+    String readyNodes = "";
     Activity activity = Activity.IN_SWARM;
     Optional<Long> minEpochToJoin = Optional.empty();
     Set<String> awaitedForcers = Set.of();
@@ -175,6 +176,7 @@ final class QuarantineFixture {
                             awaitedForcers,
                             2377,
                             own.leader.map(_ -> listed),
+                            digits(readyNodes).map(id -> endpoint(id).host()).collect(Collectors.toSet()),
                             others.stream().map(Report::build).toList(),
                             probes,
                             yieldObstacle));

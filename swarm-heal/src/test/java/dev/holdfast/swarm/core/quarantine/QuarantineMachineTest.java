@@ -385,6 +385,29 @@ class QuarantineMachineTest {
         host.ports.put("2", PortOutcome.REFUSED);
         host.run(2).ports.put("2", PortOutcome.OPEN);
         assertThat(host.run(8).blocked()).isEmpty();
+        assertThat(host.quarantine().afterRestart().blocks()).isEmpty();
+    }
+
+    @Test
+    void doesNotAskAboutUncommittedEntryWhileItWaitsForRestart() {
+        returnDuringRecovery();
+        host.report("3", "123").logEnd = Optional.of(new LogPosition(5, 101));
+        assertThat(host.run(60).outcome()).isEqualTo("waiting");
+
+        host.awaitedForcers = Set.of();
+        assertThat(host.run(1).outcome()).isEqualTo("releases");
+    }
+
+    @Test
+    void doesNotBlockAgainAfterCanceledForce() {
+        assertThat(host.quarantine().withCanceled(1).afterRestart().blocks()).isEmpty();
+    }
+
+    @Test
+    void keepsSurvivorInAfterRestart() {
+        QuarantineFixture forcer = forced("345", "2");
+        forcer.report("2", "12345").stored = forcer.quarantine();
+        assertThat(forcer.run(1).quarantine().afterRestart().blocks()).hasSize(3);
     }
 
     @Test
@@ -404,12 +427,15 @@ class QuarantineMachineTest {
 
     @ParameterizedTest
     @CsvSource(textBlock = """
-            # members of the forced cluster, removed node, blocked after a restart
-            1,                               0,            23
-            12,                              0,            ''
-            1,                               3,            ''
+            # members of the forced cluster, ready nodes, removed node, blocked after a restart
+            1,                               1,           0,            23
+            12,                              1,           0,            ''
+            1,                               12,          0,            ''
+            1,                               1,           3,            ''
             """)
-    void blocksAfterRestartWhileOldManagersCouldStillFormQuorum(String members, String removed, String blocked) {
+    void blocksAfterRestartWhileOldManagersCouldStillFormQuorum(
+            String members, String ready, String removed, String blocked) {
+        host.readyNodes = ready;
         host.report("2", "123");
         host.removedNodes.add(removed);
         host.own.members = members;
