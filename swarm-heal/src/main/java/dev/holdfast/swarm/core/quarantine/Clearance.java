@@ -34,7 +34,8 @@ record Clearance(Fork fork, Evidence evidence, Map<Endpoint, PortWatch> ports, S
         }
         // A survivor cannot know whether the forced recovery took place, so it must not tell others to end the block.
         boolean isAbandoned = !isForcer()
-                && (isLeftOut() || (!isKeptElsewhere() && ((hasRival && isUnforced()) || hasLostForcedCluster(next))));
+                && (isAheadAccordingToForcer()
+                        || (!isKeptElsewhere() && ((hasRival && isUnforced()) || hasLostForcedCluster(next))));
         boolean isFinished = (next.released() || next.blocked().isEmpty())
                 && next.outstanding().stream().allMatch(manager -> manager.status() == Status.REMOVED);
         return isAbandoned || isFinished ? Optional.empty() : Optional.of(next);
@@ -63,7 +64,7 @@ record Clearance(Fork fork, Evidence evidence, Map<Endpoint, PortWatch> ports, S
      * Returns whether the forcer has found this node to be ahead, because it took part in an election just before it
      * copied the fork. The old cluster then needs its leader back, so that the two sides can be compared.
      */
-    private boolean isLeftOut() {
+    private boolean isAheadAccordingToForcer() {
         return evidence.others().stream()
                 .filter(report -> report.isFrom(fork.forcerId()))
                 .flatMap(report -> report.findFork(fork.id()).stream())

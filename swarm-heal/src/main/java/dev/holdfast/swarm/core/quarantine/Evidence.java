@@ -71,10 +71,10 @@ public record Evidence(
     /**
      * Returns whether it is too early to let in the managers that have nothing to lose. A forcer cannot evict them while
      * it restarts Docker, so they would elect a leader and accept changes, which it would then discard. As long as they
-     * wait, they copy the fork and block each other. A manager without an agent cannot do that, and is never held up.
+     * wait, they copy the fork and block each other. One that boots without an agent cannot, which ends the wait.
      */
     boolean awaitsForcerOf(Fork fork) {
-        return awaitedForcers.contains(fork.forcerId()) && !fork.hasManagerWithoutAgent();
+        return awaitedForcers.contains(fork.forcerId()) && !fork.hasUnreportedBoot();
     }
 
     /** Returns whether the manager's host has a ready node in this node's Swarm, which it gets when it is evicted. */

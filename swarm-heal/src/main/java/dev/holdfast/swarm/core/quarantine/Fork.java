@@ -61,7 +61,7 @@ public record Fork(
                 managers,
                 /* contested= */ false,
                 /* released= */ false);
-        return fork.isQuorumRuledOut() ? fork.release() : fork;
+        return fork.isQuorumRuledOut() ? fork.releaseForGood() : fork;
     }
 
     /** Returns the managers that must not reach the forced cluster now. */
@@ -157,8 +157,8 @@ public record Fork(
                 >= quorum;
     }
 
-    /** Returns whether a manager has returned without an agent, so that only a quick eviction can protect it. */
-    boolean hasManagerWithoutAgent() {
+    /** Returns whether a manager has booted and not reported, so that only a quick eviction protects its services. */
+    boolean hasUnreportedBoot() {
         return managers.stream().anyMatch(manager -> manager.status() == Status.RESTARTED);
     }
 
@@ -167,7 +167,7 @@ public record Fork(
      * quorum, they may have been changed meanwhile, so they are blocked until they have been cleared again.
      */
     Fork afterAbsence() {
-        if (!hasQuorumLeftWithout(_ -> false) || (released && hasManagerWithoutAgent())) {
+        if (!hasQuorumLeftWithout(_ -> false) || (released && hasUnreportedBoot())) {
             return this;
         }
         List<OldManager> next =

@@ -86,9 +86,9 @@ public record OldManager(String id, String host, Endpoint endpoint, Set<String> 
      */
     OldManager afterAbsence(boolean released) {
         boolean isOutdated = switch (status) {
-            case RESTARTED, STOPPED, BEHIND -> true;
+            case STOPPED, BEHIND -> true;
             case SURVIVOR, ADMITTED, AHEAD, YIELDING -> released;
-            case LOST, REMOVED, LEFT, MERGED -> false;
+            case LOST, RESTARTED, REMOVED, LEFT, MERGED -> false;
         };
         return isOutdated ? withStatus(Status.LOST) : this;
     }

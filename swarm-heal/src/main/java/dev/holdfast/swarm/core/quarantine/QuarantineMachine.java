@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
@@ -49,8 +50,8 @@ public final class QuarantineMachine {
 
     private QuarantineState run() {
         Quarantine quarantine = followOwnNode(before.quarantine());
-        quarantine = quarantine.afterAbsence(this::hasOutlivedRelease);
         quarantine = followDecisions(quarantine);
+        quarantine = takeBackReleases(quarantine);
         quarantine = copyForks(quarantine);
         quarantine = clearManagers(quarantine);
         List<Comparison> comparisons = compareSides(quarantine);
@@ -95,14 +96,6 @@ public final class QuarantineMachine {
                 keepsBlocks ? quarantine.unexplainedBlocks() : Set.of());
     }
 
-    /** Returns whether the old managers have a leader while the forced cluster, which was to evict them, has none. */
-    private boolean hasOutlivedRelease(Fork fork) {
-        return fork.released()
-                && own.side().isEmpty()
-                && own.epoch() >= fork.epoch()
-                && evidence.rivalsOf(fork).stream().anyMatch(rival -> rival.isEvictableBy(own));
-    }
-
     /** Drops a decision that has served its purpose, copies a newer one, and ends the blocks that it names. */
     private Quarantine followDecisions(Quarantine quarantine) {
         Optional<Decision> decision = quarantine.decision().filter(current -> isPending(current, quarantine));
@@ -115,14 +108,16 @@ public final class QuarantineMachine {
                 decision = Optional.of(offered);
             }
         }
-        Quarantine next = quarantine.withDecision(decision.filter(chosen -> !areWinnersMerging(chosen, quarantine)));
+        Quarantine next = quarantine.withDecision(decision.filter(pending -> !areWinnersMerging(pending, quarantine)));
         if (!next.isKeptByOperator()) {
             return next;
         }
-        Set<Long> released = decision.orElseThrow().releasedForks();
+        Decision chosen = decision.orElseThrow();
+        // If the forced recovery that the choice needs fails, the operator has to be asked again.
+        UnaryOperator<Fork> release = chosen.forces() ? Fork::release : Fork::releaseForGood;
         return next.withUnexplainedBlocks(Set.of())
                 .withForks(next.forks().stream()
-                        .map(fork -> released.contains(fork.id()) ? fork.releaseForGood() : fork)
+                        .map(fork -> chosen.releasedForks().contains(fork.id()) ? release.apply(fork) : fork)
                         .toList());
     }
 
@@ -161,6 +156,17 @@ public final class QuarantineMachine {
                 && (isLeaving
                         || decidedAt.isYoungerThan(
                                 hasLeavers ? DECISION_TIMEOUT : DECISION_SPREAD_TIME, evidence.now()));
+    }
+
+    /** Blocks the old managers again if they have a leader while the forced cluster, which was to evict them, has none. */
+    private Quarantine takeBackReleases(Quarantine quarantine) {
+        if (own.side().isPresent() || quarantine.decision().isPresent()) {
+            return quarantine;
+        }
+        return quarantine.afterAbsence(fork -> fork.released()
+                && own.epoch() >= fork.epoch()
+                && evidence.rivalsOf(fork).stream()
+                        .anyMatch(rival -> Comparison.forksAgainst(own, rival).isEmpty()));
     }
 
     /** Copies the forks of a forced cluster that this node belongs to, or is about to join. */

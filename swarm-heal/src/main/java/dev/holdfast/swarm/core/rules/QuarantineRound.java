@@ -23,6 +23,7 @@ import dev.holdfast.swarm.core.time.Timed;
 import dev.holdfast.swarm.core.world.DockerState;
 import dev.holdfast.swarm.core.world.QuarantineTracking;
 import dev.holdfast.swarm.core.world.World;
+import dev.holdfast.swarm.core.world.nodes.KnownPeers;
 import dev.holdfast.swarm.core.world.nodes.ManagerReports;
 import dev.holdfast.swarm.core.world.queries.Query;
 import java.time.Duration;
@@ -48,8 +49,8 @@ public final class QuarantineRound {
     /** A stopping daemon reports that it is in no Swarm too. */
     private static final Duration INACTIVE_DEBOUNCE = Duration.ofMinutes(1);
 
-    /** An agent that has crashed is back within this time. */
-    private static final Duration AGENT_RESTART_TIME = Duration.ofSeconds(20);
+    /** The forcer's agent is back within this time after a crash, or after a restart of Docker if it is a container. */
+    private static final Duration AGENT_RESTART_TIME = Duration.ofSeconds(90);
 
     private QuarantineRound() {}
 
@@ -69,9 +70,15 @@ public final class QuarantineRound {
 
     private static Evidence collectEvidence(World world, List<ManagerReport> others) {
         Map<Endpoint, Timed<PortOutcome>> probes = new HashMap<>();
+        // An open port counts against a manager that has not reported, so a new agent first waits for the reports.
+        boolean isStarting = world.transientState().startedAt().isYoungerThan(KnownPeers.PRESENCE_TIMEOUT, world.now());
+        Set<Endpoint> watched =
+                world.transientState().quarantine().state().ports().keySet();
         for (OldManager manager : world.quarantine().blockedManagers()) {
             world.queryResults()
                     .get(new Query.ProbeSwarmPort(manager.endpoint()))
+                    .filter(probe ->
+                            !isStarting || probe.value() != PortOutcome.OPEN || watched.contains(manager.endpoint()))
                     .ifPresent(probe -> probes.put(manager.endpoint(), probe));
         }
         // A reading from before the last operation may show the log as it was before a forced recovery.

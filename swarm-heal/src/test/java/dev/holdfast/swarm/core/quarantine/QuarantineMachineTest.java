@@ -404,6 +404,11 @@ class QuarantineMachineTest {
     }
 
     @Test
+    void neverBlocksIfLostManagersAreTooFewForQuorum() {
+        assertThat(forced("34", "2").quarantine().afterRestart().blocks()).isEmpty();
+    }
+
+    @Test
     void keepsSurvivorInAfterRestart() {
         QuarantineFixture forcer = forced("345", "2");
         forcer.report("2", "12345").stored = forcer.quarantine();
