@@ -242,25 +242,28 @@ final class LosslessCluster {
 
     /** Like {@link #change}, for the side of a conflict that the operator is going to give up. */
     void changeWithoutKeeping(List<Dockerd> side, String name) {
-        Dockerd leader = createSecret(side, name);
+        Dockerd leader = SwarmCluster.awaitLeader(side, LIMIT);
+        createSecret(leader, name);
         deploy(leader, CATALOG, name);
         note(leader.host() + " has acknowledged the secret and the release " + name);
     }
 
     /** Like {@link #change}, but without a deploy. */
     void addSecret(List<Dockerd> side, String name) {
-        createSecret(side, name);
+        addSecretThrough(SwarmCluster.awaitLeader(side, LIMIT), name);
+    }
+
+    /** Adds a secret as soon as this manager has a leader, whichever host that is. */
+    void addSecretThrough(Dockerd manager, String name) {
+        createSecret(manager, name);
         secrets.add(name);
     }
 
-    /** Creates a secret through the leader of this side, and returns that leader. */
-    private static Dockerd createSecret(List<Dockerd> side, String name) {
-        Dockerd leader = SwarmCluster.awaitLeader(side, LIMIT);
-        String file = leader.host().write("secret", "1234").toString();
-        waitFor(leader.host() + " to accept a secret", LIMIT)
-                .until(() -> leader.dockerSucceeds("secret", "create", name, file)
-                        || Swarm.secrets(leader).contains(name));
-        return leader;
+    private static void createSecret(Dockerd manager, String name) {
+        String file = manager.host().write("secret", "1234").toString();
+        waitFor(manager.host() + " to accept a secret", LIMIT)
+                .until(() -> manager.dockerSucceeds("secret", "create", name, file)
+                        || Swarm.secrets(manager).contains(name));
     }
 
     /** Asserts that this side has a leader with exactly these secrets and this release of the catalog. */

@@ -84,7 +84,7 @@ class LosslessOutageSoakTest {
         waitFor("the restart of Docker", LIMIT).until(() -> survivor.hasLogged("Processing signal"));
         cluster.machines.powerOn(lost);
         // Whichever leader these two hosts see first must keep the change.
-        cluster.addSecret(lost, "after-return");
+        cluster.addSecretThrough(lost.getFirst(), "after-return");
         cluster.assertNothingLost();
     }
 
