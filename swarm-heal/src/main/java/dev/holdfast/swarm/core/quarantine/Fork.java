@@ -5,6 +5,7 @@ import dev.holdfast.swarm.core.cluster.LogPosition;
 import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmContents;
 import dev.holdfast.swarm.core.quarantine.OldManager.Status;
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -26,6 +27,7 @@ import java.util.stream.Collectors;
  *     open without having been refused. From then on, only a signed report clears a manager
  * @param released whether the block has ended
  */
+@RecordBuilder
 public record Fork(
         long id,
         String forcerId,
@@ -121,32 +123,12 @@ public record Fork(
     }
 
     Fork release() {
-        return new Fork(
-                id,
-                forcerId,
-                forcerEndpoint,
-                epoch,
-                logEnd,
-                baseline,
-                quorum,
-                managers,
-                contested,
-                /* released= */ true);
+        return ForkBuilder.builder(this).released(true).build();
     }
 
     /** Ends the block so that it never begins again, because the old cluster is gone or has been given up. */
     Fork releaseForGood() {
-        return new Fork(
-                id,
-                forcerId,
-                forcerEndpoint,
-                epoch,
-                logEnd,
-                baseline,
-                NEVER,
-                managers,
-                contested,
-                /* released= */ true);
+        return ForkBuilder.builder(this).quorum(NEVER).released(true).build();
     }
 
     /** Returns whether the managers that may still have the old Raft state, apart from the given ones, are a quorum. */
@@ -172,21 +154,17 @@ public record Fork(
         }
         List<OldManager> next =
                 managers.stream().map(manager -> manager.afterAbsence(released)).toList();
-        return new Fork(
-                id,
-                forcerId,
-                forcerEndpoint,
-                epoch,
-                logEnd,
-                baseline,
-                quorum,
-                next,
-                contested && !released,
-                /* released= */ false);
+        return ForkBuilder.builder(this)
+                .managers(next)
+                .contested(contested && !released)
+                .released(false)
+                .build();
     }
 
     Fork with(List<OldManager> newManagers, boolean isContested) {
-        return new Fork(
-                id, forcerId, forcerEndpoint, epoch, logEnd, baseline, quorum, newManagers, isContested, released);
+        return ForkBuilder.builder(this)
+                .managers(newManagers)
+                .contested(isContested)
+                .build();
     }
 }
