@@ -25,10 +25,12 @@ final class NodeLoss {
 
     private NodeLoss() {}
 
-    /** Returns whether the node's host has failed, is shutting down or has lost its Docker daemon. */
+    /** Returns whether the node's host has failed, is shutting down, has lost its Docker daemon or has left this side. */
     static boolean isLost(SwarmNode node, World world) {
         if (!node.isReady()) {
-            return hasFailed(node, world) || findDockerOutage(node, world).isPresent();
+            return hasFailed(node, world)
+                    || findDockerOutage(node, world).isPresent()
+                    || RivalLeaders.mayHaveClaimed(node, world);
         }
         // A node that is still ready after its heartbeats would have timed out is not lost.
         return Stream.of(

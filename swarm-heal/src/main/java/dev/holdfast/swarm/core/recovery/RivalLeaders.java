@@ -1,5 +1,6 @@
 package dev.holdfast.swarm.core.recovery;
 
+import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.quarantine.ManagerReport;
 import dev.holdfast.swarm.core.quarantine.Quarantine.Phase;
 import dev.holdfast.swarm.core.world.World;
@@ -27,6 +28,24 @@ final class RivalLeaders {
         Stream<String> others = world.peerReports(KnownPeers.PRESENCE_TIMEOUT).stream()
                 .flatMap(report -> report.swarm().leaderId().stream());
         return Stream.concat(own, others).distinct().count() > 1;
+    }
+
+    /**
+     * Returns whether the node may follow the leader on the other side of a forced recovery, and so never register with
+     * this one. A worker does not report its leader. The epochs tell the other side from an ordinary election.
+     */
+    static boolean mayHaveClaimed(SwarmNode node, World world) {
+        boolean isOnOwnSide = world.isOwnNode(node.id())
+                || NodeLookup.currentReport(node, world)
+                        .flatMap(report -> report.swarm().leaderId())
+                        .filter(world.docker()::wasLastLeader)
+                        .isPresent();
+        return !isOnOwnSide
+                && world.peerReports(KnownPeers.PRESENCE_TIMEOUT).stream()
+                        .filter(report -> report.stateVersion().epoch()
+                                != world.stateVersion().epoch())
+                        .flatMap(report -> report.swarm().leaderId().stream())
+                        .anyMatch(leader -> !world.docker().wasLastLeader(leader));
     }
 
     /** Returns the signed reports of the managers that follow another leader, or none once a side is being given up. */

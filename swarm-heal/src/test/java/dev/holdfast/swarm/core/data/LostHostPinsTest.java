@@ -11,6 +11,8 @@ import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.gate.HeartbeatFactory;
+import dev.holdfast.swarm.core.peer.Heartbeat;
+import dev.holdfast.swarm.core.peer.StateVersion;
 import dev.holdfast.swarm.core.rules.OwnManagerReport;
 import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.world.Observation;
@@ -99,6 +101,46 @@ class LostHostPinsTest extends LostHostFixture {
         }
         swarm.replaceNode(3, node -> node.state(NodeState.UNKNOWN)).poll().advanceSeconds(1);
         assertThat(plan()).isEqualTo(expectedPlan);
+    }
+
+    /** Old managers that return together elect a leader, while the other nodes stay with the forced cluster. */
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            # host2's leader, its epoch, host3's node, host3's leader, expected plan
+            # A worker names no leader, and a manager names that of the forced cluster
+            m2,               1,         UNKNOWN,      ,               pin db on host3
+            m2,               1,         UNKNOWN,      m2,             pin db on host3
+            # host3 has registered with this side's leader, or is about to
+            m2,               1,         READY,        ,               ''
+            m2,               1,         UNKNOWN,      m1,             ''
+            # After an ordinary election, a report can still name the previous leader
+            m2,               0,         UNKNOWN,      ,               ''
+            # The forced cluster has no leader that could keep host3
+            ,                 1,         UNKNOWN,      ,               ''
+            """)
+    void pinsAtOnceIfTheHostMayFollowTheOtherSideOfAForcedRecovery(
+            String otherLeader, long otherEpoch, NodeState state, String leaderOfHost, String expectedPlan) {
+        swarm.builder.receiveReports(reportOf(2, otherLeader, otherEpoch));
+        swarm.builder.receiveReports(reportOf(3, leaderOfHost, /* epoch= */ 0));
+        swarm.replaceNode(3, node -> node.state(state)).poll().advanceSeconds(1);
+        assertThat(plan()).isEqualTo(expectedPlan);
+    }
+
+    private static Heartbeat reportOf(int hostNumber, String leaderId, long epoch) {
+        Heartbeat report =
+                WorldBuilder.report(hostNumber, leaderId == null ? SwarmState.WORKER : SwarmState.HAS_LEADER);
+        Heartbeat.SwarmStatus usual = report.swarm();
+        var status = new Heartbeat.SwarmStatus(
+                usual.state(),
+                LONG.toMillis(),
+                usual.nodeId(),
+                usual.nodeAddress(),
+                usual.clusterId(),
+                Optional.ofNullable(leaderId),
+                new StateVersion(epoch, usual.stateVersion().index()),
+                usual.lastLogIndex());
+        return new Heartbeat(
+                report.agent(), report.master(), status, report.containers(), report.healing(), report.serving());
     }
 
     @Test
