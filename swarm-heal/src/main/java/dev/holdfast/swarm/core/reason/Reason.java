@@ -244,7 +244,7 @@ public enum Reason implements LabeledEnum {
             "Swarm could start these stateful services on hosts without their data; pinning them replaces the spec that docker service rollback restores"),
     /** A host has failed, is shutting down or has lost its Docker daemon, while the Swarm has a leader. */
     DATA_HOST_LOST(
-            "the host with the data of these services is down or has restarted, and Swarm would start them on another host with empty volumes"),
+            "the host with the data of these services is down, is cut off or has restarted, and Swarm would start them on another host with empty volumes"),
     /** Swarm has marked a node {@code Down}, or the node has missed its heartbeats or is about to. */
     NODE_MAY_BE_DOWN("Swarm has marked the node Down or may do so, and could then start new tasks beside the old ones"),
     /** A node stays paused or drained, or a step waits, until tasks have stopped. */

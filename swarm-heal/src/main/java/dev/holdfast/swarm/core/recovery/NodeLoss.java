@@ -25,12 +25,15 @@ final class NodeLoss {
 
     private NodeLoss() {}
 
-    /** Returns whether the node's host has failed, is shutting down, has lost its Docker daemon or has left this side. */
+    /**
+     * Returns whether the node's host has failed, is shutting down or has lost its Docker daemon, or may follow the
+     * leader on the other side of a forced recovery.
+     */
     static boolean isLost(SwarmNode node, World world) {
         if (!node.isReady()) {
             return hasFailed(node, world)
                     || findDockerOutage(node, world).isPresent()
-                    || RivalLeaders.mayHaveClaimed(node, world);
+                    || RivalLeaders.mayFollowRival(node, world);
         }
         // A node that is still ready after its heartbeats would have timed out is not lost.
         return Stream.of(

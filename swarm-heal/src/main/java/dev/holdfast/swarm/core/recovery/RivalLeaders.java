@@ -32,16 +32,17 @@ final class RivalLeaders {
 
     /**
      * Returns whether the node may follow the leader on the other side of a forced recovery, and so never register with
-     * this one. A worker does not report its leader. The epochs tell the other side from an ordinary election.
+     * this one. A worker does not report its leader. A different epoch distinguishes a forced recovery from an
+     * ordinary election, after which a report may still name the previous leader.
      */
-    static boolean mayHaveClaimed(SwarmNode node, World world) {
+    static boolean mayFollowRival(SwarmNode node, World world) {
         boolean isOnOwnSide = world.isOwnNode(node.id())
                 || NodeLookup.currentReport(node, world)
                         .flatMap(report -> report.swarm().leaderId())
                         .filter(world.docker()::wasLastLeader)
                         .isPresent();
         return !isOnOwnSide
-                && world.peerReports(KnownPeers.PRESENCE_TIMEOUT).stream()
+                && world.clusterReports(KnownPeers.PRESENCE_TIMEOUT).stream()
                         .filter(report -> report.stateVersion().epoch()
                                 != world.stateVersion().epoch())
                         .flatMap(report -> report.swarm().leaderId().stream())

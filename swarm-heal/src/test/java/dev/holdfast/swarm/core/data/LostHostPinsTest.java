@@ -126,7 +126,19 @@ class LostHostPinsTest extends LostHostFixture {
         assertThat(plan()).isEqualTo(expectedPlan);
     }
 
+    @Test
+    void doesNotMistakeAnUnrelatedSwarmForTheOtherSide() {
+        swarm.builder.receiveReports(reportOf(9, "another-cluster", "m9", /* epoch= */ 1));
+        swarm.builder.receiveReports(reportOf(3, /* leaderId= */ null, /* epoch= */ 0));
+        swarm.replaceNode(3, node -> node.state(NodeState.UNKNOWN)).poll().advanceSeconds(1);
+        assertThat(plan()).isEmpty();
+    }
+
     private static Heartbeat reportOf(int hostNumber, String leaderId, long epoch) {
+        return reportOf(hostNumber, WorldBuilder.CLUSTER.id(), leaderId, epoch);
+    }
+
+    private static Heartbeat reportOf(int hostNumber, String clusterId, String leaderId, long epoch) {
         Heartbeat report =
                 WorldBuilder.report(hostNumber, leaderId == null ? SwarmState.WORKER : SwarmState.HAS_LEADER);
         Heartbeat.SwarmStatus usual = report.swarm();
@@ -135,7 +147,7 @@ class LostHostPinsTest extends LostHostFixture {
                 LONG.toMillis(),
                 usual.nodeId(),
                 usual.nodeAddress(),
-                usual.clusterId(),
+                Optional.of(clusterId),
                 Optional.ofNullable(leaderId),
                 new StateVersion(epoch, usual.stateVersion().index()),
                 usual.lastLogIndex());
