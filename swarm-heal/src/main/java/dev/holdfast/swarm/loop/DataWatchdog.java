@@ -15,6 +15,7 @@ import dev.holdfast.swarm.core.reason.HoldReason;
 import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.recovery.Writers;
 import dev.holdfast.swarm.core.time.Timestamp;
+import dev.holdfast.swarm.core.world.services.ServiceHomes;
 import dev.holdfast.swarm.host.HealClock;
 import dev.holdfast.swarm.host.Threads;
 import dev.holdfast.swarm.sense.Sensors;
@@ -50,6 +51,9 @@ public record DataWatchdog(
     /** How long the watchdog waits for the agent to pause the nodes, and for the nodes to find the new leader. */
     private static final Duration PAUSE_DELAY = Duration.ofSeconds(10);
 
+    /** Swarm restarts a task after five seconds. From then on, a service may be running on another host. */
+    private static final Duration PIN_WINDOW = Duration.ofSeconds(5).plus(ServiceHomes.MAX_TIME_ELSEWHERE);
+
     /** Longer than forcing a new cluster can take. */
     private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
@@ -65,7 +69,7 @@ public record DataWatchdog(
      */
     public void watch(List<Operation.ServicePin> pins) throws InterruptedException {
         Timestamp deadline = clock.timestamp().plus(TIMEOUT);
-        Timestamp pauseAt = deadline;
+        Timestamp forcedAt = deadline;
         boolean pinned = pins.isEmpty();
         boolean paused = false;
         while (!(pinned && paused) && clock.timestamp().isBefore(deadline)) {
@@ -76,12 +80,27 @@ public record DataWatchdog(
                 clock.sleep(POLL_INTERVAL.toNanos());
                 continue;
             }
-            // The delay counts from the first poll that gets here. Later polls keep that earlier time.
-            pauseAt = Timestamp.earlier(pauseAt, clock.timestamp().plus(PAUSE_DELAY));
+            // The delays count from the first poll that gets here. Later polls keep that earlier time.
+            forcedAt = Timestamp.earlier(forcedAt, clock.timestamp());
             clock.sleep(AGENT_HEAD_START.toNanos());
-            pinned = pinned || applyMissingPins(pins, snapshot);
-            paused = paused || applyMissingPauses(snapshot, pauseAt);
+            boolean isInTime = forcedAt.isYoungerThan(PIN_WINDOW, clock.timestamp());
+            pinned = pinned || (isInTime ? applyMissingPins(pins, snapshot) : applyLatePins(pins, snapshot));
+            paused = paused || applyMissingPauses(snapshot, forcedAt.plus(PAUSE_DELAY));
         }
+    }
+
+    /** Leaves out the services that already run on another host, because clients may have stored data there. */
+    private boolean applyLatePins(List<Operation.ServicePin> pins, SwarmSnapshot snapshot) {
+        if (!(Sensors.workload(services) instanceof ApiReply.Ok<Workload>(Workload workload))) {
+            return false;
+        }
+        List<Operation.ServicePin> unmoved = pins.stream()
+                .filter(pin -> workload.tasksOf(pin.serviceId()).stream()
+                        .filter(SwarmTask::isRunning)
+                        .flatMap(task -> task.nodeId().flatMap(snapshot::node).stream())
+                        .noneMatch(node -> node.isReady() && !node.hasHostname(pin.host())))
+                .toList();
+        return applyMissingPins(unmoved, snapshot);
     }
 
     /** Pauses the absent nodes with local data, but not before the given time. Returns whether all are protected. */
