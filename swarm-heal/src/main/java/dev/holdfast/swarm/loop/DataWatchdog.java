@@ -51,7 +51,7 @@ public record DataWatchdog(
     /** How long the watchdog waits for the agent to pause the nodes, and for the nodes to find the new leader. */
     private static final Duration PAUSE_DELAY = Duration.ofSeconds(10);
 
-    /** Swarm restarts a task after five seconds. From then on, a service may be running on another host. */
+    /** Swarm's restart delay, plus how long a service may run elsewhere and still be brought back. */
     private static final Duration PIN_WINDOW = Duration.ofSeconds(5).plus(ServiceHomes.MAX_TIME_ELSEWHERE);
 
     /** Longer than forcing a new cluster can take. */
