@@ -34,7 +34,7 @@ public final class UnpinRule implements Rule {
         if (removablePins.isEmpty() || Recovery.isInProgress(world) || mayRescheduleTasks(world)) {
             return Plan.nothingToDo();
         }
-        Set<String> pinnedByThisHost = Recovery.pinnedServices(world);
+        Set<String> pinnedByThisHost = Recovery.pinnedServicesSinceLeave(world);
         List<Operation.ServicePin> ownPins = removablePins.stream()
                 .filter(pin -> pinnedByThisHost.contains(pin.serviceId()))
                 .toList();

@@ -5,8 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.holdfast.swarm.core.NodeBuilder;
 import dev.holdfast.swarm.core.WorldBuilder;
 import dev.holdfast.swarm.core.cluster.ApiReply;
+import dev.holdfast.swarm.core.cluster.Availability;
 import dev.holdfast.swarm.core.cluster.NodeRole;
+import dev.holdfast.swarm.core.cluster.NodeSetup;
 import dev.holdfast.swarm.core.cluster.NodeState;
+import dev.holdfast.swarm.core.cluster.OwnNode;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.config.RecoveryPolicy;
@@ -165,6 +168,42 @@ class PinsTest {
         swarm.updating = true;
         swarm.poll();
         assertThat(swarm.describePlan(Rules.UNPIN)).isEmpty();
+    }
+
+    /** The other side of a split-brain has its own pin, and knows best when the task on host3 has settled. */
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            # this host pinned db after its rejoin, expected plan after 90 s
+            false,                                  wait
+            true,                                   unpin db on host3
+            """)
+    void treatsPinFromBeforeRejoinAsOtherManagersPin(boolean pinnedAfterRejoin, String expectedPlan) {
+        OwnNode formerNode = new OwnNode(
+                "m9",
+                Optional.of(WorldBuilder.CLUSTER),
+                Optional.of("10.0.0.1"),
+                /* port= */ 2377,
+                /* manager= */ true,
+                /* epoch= */ 0,
+                Availability.ACTIVE);
+        Operation pin = new Operation.Pin(DataSafety.pinsForForce(swarm.builder.world()));
+        record(pin);
+        record(new Operation.Leave(formerNode, NodeSetup.DEFAULTS, /* epoch= */ 0));
+        record(new Operation.EndRejoin());
+        if (pinnedAfterRejoin) {
+            record(pin);
+        }
+
+        swarm.pinnedTo("host3").poll().advanceSeconds(LONG_WAIT_SECONDS);
+        assertThat(swarm.describePlan(Rules.UNPIN)).startsWith(expectedPlan);
+
+        swarm.advanceSeconds(FOREIGN_PIN_GRACE_SECONDS);
+        assertThat(swarm.describePlan(Rules.UNPIN)).isEqualTo("unpin db on host3");
+    }
+
+    private void record(Operation operation) {
+        swarm.builder.recordAction(new Plan.Act(operation, Reason.PIN_NEEDED, RequiredPolicy.ANY), Result.SUCCESS);
+        swarm.advanceSeconds(1);
     }
 
     @Test
