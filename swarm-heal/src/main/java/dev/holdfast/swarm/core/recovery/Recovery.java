@@ -369,22 +369,8 @@ public record Recovery(World world, ActionHistory.Entry forceEntry, Operation.Fo
      * were planned for a forced recovery, because a separate watchdog process may have added them.
      */
     static Set<String> pinnedServices(World world) {
-        return pinnedServices(world.history());
-    }
-
-    /**
-     * Returns the {@link #pinnedServices} since this host last left the Swarm. An earlier pin may have been discarded
-     * with its side of a split-brain, in which case the service's current pin is another host's.
-     */
-    static Set<String> pinnedServicesSinceLeave(World world) {
-        ActionHistory history = world.history();
-        return pinnedServices(
-                history.lastExecuted(Action.LEAVE).map(history::after).orElse(history));
-    }
-
-    private static Set<String> pinnedServices(ActionHistory history) {
         Set<String> ids = new HashSet<>();
-        for (ActionHistory.Entry entry : history.entries()) {
+        for (ActionHistory.Entry entry : world.history().entries()) {
             if (entry.wasExecuted() && entry.action() != Action.UNPIN) {
                 entry.operation().pins().forEach(pin -> ids.add(pin.serviceId()));
             } else if (entry.succeeded()) {

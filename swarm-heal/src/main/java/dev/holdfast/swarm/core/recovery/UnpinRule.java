@@ -4,6 +4,7 @@ import dev.holdfast.swarm.core.cluster.Manager;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.data.DataSafety;
+import dev.holdfast.swarm.core.peer.ForceReport;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.plan.Plan;
@@ -12,6 +13,7 @@ import dev.holdfast.swarm.core.reason.Reason;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.Rule;
 import dev.holdfast.swarm.core.world.World;
+import dev.holdfast.swarm.core.world.actions.Outcomes;
 import dev.holdfast.swarm.core.world.nodes.Readmission;
 import dev.holdfast.swarm.core.world.queries.PollRequest;
 import dev.holdfast.swarm.core.world.queries.Query;
@@ -34,7 +36,7 @@ public final class UnpinRule implements Rule {
         if (removablePins.isEmpty() || Recovery.isInProgress(world) || mayRescheduleTasks(world)) {
             return Plan.nothingToDo();
         }
-        Set<String> pinnedByThisHost = Recovery.pinnedServicesSinceLeave(world);
+        Set<String> pinnedByThisHost = hasOtherHostForcedLast(world) ? Set.of() : Recovery.pinnedServices(world);
         List<Operation.ServicePin> ownPins = removablePins.stream()
                 .filter(pin -> pinnedByThisHost.contains(pin.serviceId()))
                 .toList();
@@ -42,6 +44,24 @@ public final class UnpinRule implements Rule {
         List<Operation.ServicePin> pins = ownPins.isEmpty() ? removablePins : ownPins;
         Reason reason = ownPins.isEmpty() ? Reason.PIN_LEFT_OVER : Reason.PIN_NO_LONGER_NEEDED;
         return new Plan.Act(new Operation.Unpin(pins), reason, RequiredPolicy.ANY, Operation.ServicePin.describe(pins));
+    }
+
+    /**
+     * Returns whether the latest recovery is recent and another host's. This host's own pins may then have been
+     * discarded with its side of a split-brain, and only that host knows which tasks {@link #mayBeStopping}. Its last
+     * report counts even if its agent has stopped since.
+     */
+    private static boolean hasOtherHostForcedLast(World world) {
+        Timestamp earliest = Recovery.of(world)
+                .map(own -> own.forceEntry().startedAt())
+                .orElse(world.now().minus(Outcomes.MAX_AGE));
+        return world.peers().all().stream().anyMatch(peer -> {
+            ForceReport forces = peer.report().healing().forces();
+            return forces.recovering()
+                    && forces.secondsSinceForce()
+                            .filter(age -> earliest.isBefore(peer.reportedAt().minus(Duration.ofSeconds(age))))
+                            .isPresent();
+        });
     }
 
     private static List<Operation.ServicePin> findRemovablePins(World world) {

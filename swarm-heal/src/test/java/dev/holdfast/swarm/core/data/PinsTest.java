@@ -2,14 +2,12 @@ package dev.holdfast.swarm.core.data;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.holdfast.swarm.core.ForceFixtures;
 import dev.holdfast.swarm.core.NodeBuilder;
 import dev.holdfast.swarm.core.WorldBuilder;
 import dev.holdfast.swarm.core.cluster.ApiReply;
-import dev.holdfast.swarm.core.cluster.Availability;
 import dev.holdfast.swarm.core.cluster.NodeRole;
-import dev.holdfast.swarm.core.cluster.NodeSetup;
 import dev.holdfast.swarm.core.cluster.NodeState;
-import dev.holdfast.swarm.core.cluster.OwnNode;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.config.RecoveryPolicy;
@@ -19,6 +17,7 @@ import dev.holdfast.swarm.core.plan.Plan;
 import dev.holdfast.swarm.core.plan.RequiredPolicy;
 import dev.holdfast.swarm.core.plan.Result;
 import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.rules.ManagerReportBuilder;
 import dev.holdfast.swarm.core.rules.Rules;
 import dev.holdfast.swarm.core.world.Observation;
 import dev.holdfast.swarm.core.world.queries.Query;
@@ -170,28 +169,29 @@ class PinsTest {
         assertThat(swarm.describePlan(Rules.UNPIN)).isEmpty();
     }
 
-    /** The other side of a split-brain has its own pin, and knows best when the task on host3 has settled. */
+    /** Both sides of a split-brain can pin a service. Only the host that forced knows when its task has settled. */
     @ParameterizedTest
     @CsvSource(textBlock = """
-            # this host pinned db after its rejoin, expected plan after 90 s
-            false,                                  wait
-            true,                                   unpin db on host3
+            # this host has just forced, seconds since host2 forced, its agent still runs, expected plan after 90 s
+            false,                       60,                         true,                 wait
+            false,                       60,                         false,                wait
+            false,                       3600,                       false,                unpin db on host3
+            true,                        0,                          true,                 wait
+            true,                        600,                        false,                unpin db on host3
             """)
-    void treatsPinFromBeforeRejoinAsOtherManagersPin(boolean pinnedAfterRejoin, String expectedPlan) {
-        OwnNode formerNode = new OwnNode(
-                "m9",
-                Optional.of(WorldBuilder.CLUSTER),
-                Optional.of("10.0.0.1"),
-                /* port= */ 2377,
-                /* manager= */ true,
-                /* epoch= */ 0,
-                Availability.ACTIVE);
+    void leavesOwnPinToHostThatForcedLast(boolean forcedHere, int otherForceAge, boolean reports, String expectedPlan) {
         Operation pin = new Operation.Pin(DataSafety.pinsForForce(swarm.builder.world()));
-        record(pin);
-        record(new Operation.Leave(formerNode, NodeSetup.DEFAULTS, /* epoch= */ 0));
-        record(new Operation.EndRejoin());
-        if (pinnedAfterRejoin) {
-            record(pin);
+        if (forcedHere) {
+            swarm.builder.recordAction(ForceFixtures.forceOnHost1(Set.of(), List.of()), Result.SUCCESS);
+        }
+        swarm.builder.recordAction(new Plan.Act(pin, Reason.PIN_NEEDED, RequiredPolicy.ANY), Result.SUCCESS);
+        swarm.builder.advanceClock(Duration.ofSeconds(1));
+        swarm.builder.receiveReports(new ManagerReportBuilder(2)
+                .leader("m1")
+                .forcedSecondsAgo(otherForceAge)
+                .build());
+        if (!reports) {
+            swarm.builder.stopReports("a2");
         }
 
         swarm.pinnedTo("host3").poll().advanceSeconds(LONG_WAIT_SECONDS);
@@ -199,11 +199,6 @@ class PinsTest {
 
         swarm.advanceSeconds(FOREIGN_PIN_GRACE_SECONDS);
         assertThat(swarm.describePlan(Rules.UNPIN)).isEqualTo("unpin db on host3");
-    }
-
-    private void record(Operation operation) {
-        swarm.builder.recordAction(new Plan.Act(operation, Reason.PIN_NEEDED, RequiredPolicy.ANY), Result.SUCCESS);
-        swarm.advanceSeconds(1);
     }
 
     @Test

@@ -55,7 +55,7 @@ public final class ManagerReportBuilder {
     }
 
     /** Sets when this agent itself last forced a new cluster. */
-    ManagerReportBuilder forcedSecondsAgo(int seconds) {
+    public ManagerReportBuilder forcedSecondsAgo(int seconds) {
         this.forces = new ForceReport(Optional.of(seconds), /* recovering= */ true, Optional.empty());
         return this;
     }
