@@ -8,11 +8,11 @@ import dev.holdfast.swarm.core.cluster.SwarmClassifier;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
 import dev.holdfast.swarm.core.cluster.SwarmService;
 import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
-import dev.holdfast.swarm.core.cluster.SwarmTask;
 import dev.holdfast.swarm.core.cluster.Workload;
 import dev.holdfast.swarm.core.plan.Operation;
 import dev.holdfast.swarm.core.reason.HoldReason;
 import dev.holdfast.swarm.core.reason.Reason;
+import dev.holdfast.swarm.core.recovery.PlannedPins;
 import dev.holdfast.swarm.core.recovery.Writers;
 import dev.holdfast.swarm.core.time.Timestamp;
 import dev.holdfast.swarm.core.world.services.ServiceHomes;
@@ -20,8 +20,8 @@ import dev.holdfast.swarm.host.HealClock;
 import dev.holdfast.swarm.host.Threads;
 import dev.holdfast.swarm.sense.Sensors;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
@@ -84,23 +84,9 @@ public record DataWatchdog(
             forcedAt = Timestamp.earlier(forcedAt, clock.timestamp());
             clock.sleep(AGENT_HEAD_START.toNanos());
             boolean isInTime = forcedAt.isYoungerThan(PIN_WINDOW, clock.timestamp());
-            pinned = pinned || (isInTime ? applyMissingPins(pins, snapshot) : applyLatePins(pins, snapshot));
+            pinned = pinned || applyMissingPins(pins, snapshot, isInTime);
             paused = paused || applyMissingPauses(snapshot, forcedAt.plus(PAUSE_DELAY));
         }
-    }
-
-    /** Leaves out the services that already run on another host, because clients may have stored data there. */
-    private boolean applyLatePins(List<Operation.ServicePin> pins, SwarmSnapshot snapshot) {
-        if (!(Sensors.workload(services) instanceof ApiReply.Ok<Workload>(Workload workload))) {
-            return false;
-        }
-        List<Operation.ServicePin> unmoved = pins.stream()
-                .filter(pin -> workload.tasksOf(pin.serviceId()).stream()
-                        .filter(SwarmTask::isRunning)
-                        .flatMap(task -> task.nodeId().flatMap(snapshot::node).stream())
-                        .noneMatch(node -> node.isReady() && !node.hasHostname(pin.host())))
-                .toList();
-        return applyMissingPins(unmoved, snapshot);
     }
 
     /** Pauses the absent nodes with local data, but not before the given time. Returns whether all are protected. */
@@ -132,53 +118,28 @@ public record DataWatchdog(
         return SwarmClassifier.classify(swarm.observe(), clock.nanos());
     }
 
-    /** Applies the pins that the agent has not applied, local services first. Returns whether all succeeded. */
-    private boolean applyMissingPins(List<Operation.ServicePin> pins, SwarmSnapshot snapshot) {
-        if (!(services.listServices() instanceof ApiReply.Ok<List<SwarmService>>(var allServices))) {
+    /**
+     * Applies the pins that the agent has not applied, and returns whether all succeeded. If it is too late to bring a
+     * service back, one that runs on another host is left there, because clients may have stored data there.
+     */
+    private boolean applyMissingPins(List<Operation.ServicePin> pins, SwarmSnapshot snapshot, boolean mayBringBack) {
+        if (!(Sensors.workload(services) instanceof ApiReply.Ok<Workload>(Workload workload))) {
             return false;
         }
-        Set<String> unpinnedIds = allServices.stream()
+        Set<String> unpinnedIds = workload.services().stream()
                 .filter(service -> !service.isPinned() && !service.isPinReleased())
                 .map(SwarmService::id)
                 .collect(Collectors.toSet());
-
-        List<Operation.ServicePin> localPins = new ArrayList<>();
-        List<Operation.ServicePin> remotePins = new ArrayList<>();
-        for (Operation.ServicePin pin : pins) {
-            if (!unpinnedIds.contains(pin.serviceId())) {
-                continue;
-            }
-            if (snapshot.isOwnHostname(pin.host())) {
-                localPins.add(pin);
-            } else {
-                remotePins.add(pin);
-            }
-        }
-        // Pins to this host go first, because the others must wait for the task list.
-        boolean localSucceeded = apply(localPins);
-        if (remotePins.isEmpty()) {
-            return localSucceeded;
-        }
-        if (!(services.listTasks(allServices) instanceof ApiReply.Ok<List<SwarmTask>>(var tasks))) {
-            return false;
-        }
-        Workload workload = new Workload(allServices, tasks, services.listsEndedTasks());
-        remotePins.replaceAll(pin -> withActualHost(pin, workload.tasksOf(pin.serviceId()), snapshot));
-        boolean remoteSucceeded = apply(remotePins);
-        return localSucceeded && remoteSucceeded;
-    }
-
-    /** Corrects the pin's host if the task moved between the agent's last poll and the loss of the leader. */
-    private static Operation.ServicePin withActualHost(
-            Operation.ServicePin planned, List<SwarmTask> tasks, SwarmSnapshot snapshot) {
-        return tasks.stream()
-                .filter(SwarmTask::isRunning)
-                .findFirst()
-                .flatMap(task -> task.nodeId().flatMap(snapshot::node))
-                // Only a task on a node that is not ready is certain to have started before the recovery.
-                .filter(node -> !node.isReady())
-                .map(node -> new Operation.ServicePin(planned.serviceId(), planned.service(), node.name()))
-                .orElse(planned);
+        List<Operation.ServicePin> missing = pins.stream()
+                .filter(pin -> unpinnedIds.contains(pin.serviceId()))
+                .map(pin -> PlannedPins.correct(pin, workload, snapshot))
+                .filter(pin -> mayBringBack || !PlannedPins.runsElsewhere(pin, workload, snapshot))
+                .toList();
+        // Swarm replaces this host's tasks first, so their pins go first.
+        Map<Boolean, List<Operation.ServicePin>> byIsLocal =
+                missing.stream().collect(Collectors.partitioningBy(pin -> snapshot.isOwnHostname(pin.host())));
+        boolean localSucceeded = apply(byIsLocal.get(true));
+        return apply(byIsLocal.get(false)) && localSucceeded;
     }
 
     /** Applies the pins in parallel, and returns whether all succeeded. */

@@ -1,6 +1,7 @@
 package dev.holdfast.swarm.core.recovery;
 
 import dev.holdfast.swarm.core.cluster.SwarmNode;
+import dev.holdfast.swarm.core.cluster.SwarmSnapshot;
 import dev.holdfast.swarm.core.data.DataSafety;
 import dev.holdfast.swarm.core.plan.Action;
 import dev.holdfast.swarm.core.plan.Operation;
@@ -37,6 +38,7 @@ import java.util.stream.Collectors;
  *
  * <ol>
  *   <li>The planned pins to this host are added at once, because Swarm replaces this host's tasks within seconds.
+ *       That excludes any pin that proves to be outdated; see {@link PlannedPins}.
  *   <li>All other pins wait for the list of services, which shows where each service is now.
  * </ol>
  */
@@ -113,8 +115,21 @@ public final class PinRule implements Rule {
             return List.of();
         }
         return last.force().pins().stream()
-                .filter(pin -> self.get().hasHostname(pin.host()))
+                .filter(pin -> self.get().hasHostname(pin.host()) && isStillRight(pin, last, world))
                 .toList();
+    }
+
+    /**
+     * Returns whether a planned pin can be trusted. If the plan rests on the placement that an earlier run of the agent
+     * has saved, the list of services gets a moment to contradict it.
+     */
+    private static boolean isStillRight(ServicePin planned, Recovery last, World world) {
+        SwarmSnapshot snapshot = world.docker().snapshot().orElseThrow();
+        return world.workload()
+                .map(workload ->
+                        PlannedPins.correct(planned, workload, snapshot).equals(planned))
+                .orElseGet(() -> world.transientState().serviceHomes().homes().containsKey(planned.serviceId())
+                        || !last.isYoungerThan(Timing.FIRST_LISTING));
     }
 
     /**

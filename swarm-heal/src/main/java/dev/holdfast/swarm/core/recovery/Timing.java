@@ -37,6 +37,9 @@ final class Timing {
     /** How long a follower gives the leader's agent to add a pin. It must be well below {@link #RESTART_DELAY}. */
     static final Duration LEADER_PIN = Duration.ofSeconds(2);
 
+    /** How long an urgent pin may wait for the list of services. It must be well below {@link #RESTART_DELAY}. */
+    static final Duration FIRST_LISTING = Duration.ofSeconds(2);
+
     /** Time for Swarm to place a pending task on a node that has become available. */
     static final Duration SCHEDULING = Duration.ofSeconds(10);
 

@@ -9,6 +9,7 @@ import dev.holdfast.swarm.core.cluster.ApiReply;
 import dev.holdfast.swarm.core.cluster.NodeRole;
 import dev.holdfast.swarm.core.cluster.NodeState;
 import dev.holdfast.swarm.core.cluster.SwarmNode;
+import dev.holdfast.swarm.core.cluster.SwarmState;
 import dev.holdfast.swarm.core.cluster.TaskState;
 import dev.holdfast.swarm.core.config.RecoveryPolicy;
 import dev.holdfast.swarm.core.peer.PeerRequest;
@@ -125,6 +126,19 @@ class PinsTest {
     void prefersCurrentTaskListOverSavedPlacement() {
         swarm.loseLeader().runsOn("m2").force(Result.SUCCESS).poll();
         assertThat(swarm.describePlan(Rules.PIN)).isEqualTo("pin db on host2");
+    }
+
+    @Test
+    void keepsServiceThatMovedWhileAgentWasStoppedWithItsNewData() {
+        swarm.runsOn("m1").poll().loseLeader();
+        swarm.runsOn("m3").force(Result.SUCCESS);
+        swarm.builder
+                .withLeader(swarm.nodes.toArray(SwarmNode[]::new))
+                .stub(new Query.ListServices(), new ApiReply.NotSent<>());
+        assertThat(swarm.describePlan(Rules.PIN)).isEmpty();
+
+        swarm.poll();
+        assertThat(swarm.describePlan(Rules.PIN)).isEqualTo("pin db on host3");
     }
 
     @Test
@@ -270,11 +284,16 @@ class PinsTest {
         assertThat(swarm.describePlan(Rules.HOLD)).isEqualTo("activate host3");
     }
 
-    @Test
-    void pinsLocalServicesWithoutWaitingForServiceList() {
-        swarm.runsOn("m1").poll().loseLeaderButReach("m2").force(Result.UNKNOWN);
+    /** An agent that has just started cannot trust its saved placement, so it waits briefly for the list. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void pinsLocalServicesWithoutServiceList(boolean agentRestarts) {
+        swarm.runsOn("m1").poll().builder.withDocker(SwarmState.NO_LEADER);
+        swarm.force(agentRestarts ? Result.UNKNOWN : Result.SUCCESS);
+        if (agentRestarts) {
+            swarm.builder.restartAgent().advanceClock(Duration.ofSeconds(2));
+        }
         swarm.builder
-                .restartAgent()
                 .withLeader(swarm.nodes.toArray(SwarmNode[]::new))
                 .stub(new Query.ListServices(), new ApiReply.NotSent<>());
         assertThat(swarm.describePlan(Rules.PIN)).isEqualTo("pin db on host1");
