@@ -21,8 +21,8 @@ import dev.holdfast.swarm.host.Threads;
 import dev.holdfast.swarm.sense.Sensors;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -82,18 +82,29 @@ public record DataWatchdog(
             }
             // The delays count from the first poll that gets here. Later polls keep that earlier time.
             forcedAt = Timestamp.earlier(forcedAt, clock.timestamp());
-            clock.sleep(AGENT_HEAD_START.toNanos());
-            boolean isInTime = forcedAt.isYoungerThan(PIN_WINDOW, clock.timestamp());
-            pinned = pinned || applyMissingPins(pins, snapshot, isInTime);
-            paused = paused || applyMissingPauses(snapshot, forcedAt.plus(PAUSE_DELAY));
+            Timestamp endOfHeadStart = clock.timestamp().plus(AGENT_HEAD_START);
+            // The first listing is slow, so it runs during the head start.
+            ApiReply<Workload> listing = Sensors.workload(services);
+            clock.sleep(Math.max(0, endOfHeadStart.since(clock.timestamp()).toNanos()));
+            if (listing instanceof ApiReply.Ok<Workload>(Workload workload)) {
+                pinned = pinned || applyMissingPins(findAllowedPins(pins, workload, snapshot, forcedAt), snapshot);
+                paused = paused || applyMissingPauses(workload, snapshot, forcedAt.plus(PAUSE_DELAY));
+            }
         }
     }
 
+    /** Once it is late, leaves out the services that run on another host, where clients may have stored data. */
+    private List<Operation.ServicePin> findAllowedPins(
+            List<Operation.ServicePin> planned, Workload workload, SwarmSnapshot snapshot, Timestamp forcedAt) {
+        boolean isInTime = forcedAt.isYoungerThan(PIN_WINDOW, clock.timestamp());
+        return planned.stream()
+                .map(pin -> PlannedPins.correct(pin, workload, snapshot))
+                .filter(pin -> isInTime || !PlannedPins.runsElsewhere(pin, workload, snapshot))
+                .toList();
+    }
+
     /** Pauses the absent nodes with local data, but not before the given time. Returns whether all are protected. */
-    private boolean applyMissingPauses(SwarmSnapshot snapshot, Timestamp pauseAt) {
-        if (!(Sensors.workload(services) instanceof ApiReply.Ok<Workload>(Workload workload))) {
-            return false;
-        }
+    private boolean applyMissingPauses(Workload workload, SwarmSnapshot snapshot, Timestamp pauseAt) {
         // This node is the only Raft member now, so a node without a manager entry is any other node.
         List<SwarmNode> unguarded = snapshot.nodes().stream()
                 .filter(node -> node.manager().isEmpty() && node.acceptsTasks())
@@ -118,28 +129,21 @@ public record DataWatchdog(
         return SwarmClassifier.classify(swarm.observe(), clock.nanos());
     }
 
-    /**
-     * Applies the pins that the agent has not applied, and returns whether all succeeded. If it is too late to bring a
-     * service back, one that runs on another host is left there, because clients may have stored data there.
-     */
-    private boolean applyMissingPins(List<Operation.ServicePin> pins, SwarmSnapshot snapshot, boolean mayBringBack) {
-        if (!(Sensors.workload(services) instanceof ApiReply.Ok<Workload>(Workload workload))) {
+    /** Applies the pins that the agent has not applied, local services first. Returns whether all succeeded. */
+    private boolean applyMissingPins(List<Operation.ServicePin> pins, SwarmSnapshot snapshot) {
+        if (!(services.listServices() instanceof ApiReply.Ok<List<SwarmService>>(var allServices))) {
             return false;
         }
-        Set<String> unpinnedIds = workload.services().stream()
+        Set<String> unpinnedIds = allServices.stream()
                 .filter(service -> !service.isPinned() && !service.isPinReleased())
                 .map(SwarmService::id)
                 .collect(Collectors.toSet());
         List<Operation.ServicePin> missing = pins.stream()
                 .filter(pin -> unpinnedIds.contains(pin.serviceId()))
-                .map(pin -> PlannedPins.correct(pin, workload, snapshot))
-                .filter(pin -> mayBringBack || !PlannedPins.runsElsewhere(pin, workload, snapshot))
                 .toList();
-        // Swarm replaces this host's tasks first, so their pins go first.
-        Map<Boolean, List<Operation.ServicePin>> byIsLocal =
-                missing.stream().collect(Collectors.partitioningBy(pin -> snapshot.isOwnHostname(pin.host())));
-        boolean localSucceeded = apply(byIsLocal.get(true));
-        return apply(byIsLocal.get(false)) && localSucceeded;
+        Predicate<Operation.ServicePin> isLocal = pin -> snapshot.isOwnHostname(pin.host());
+        boolean localSucceeded = apply(missing.stream().filter(isLocal).toList());
+        return apply(missing.stream().filter(isLocal.negate()).toList()) && localSucceeded;
     }
 
     /** Applies the pins in parallel, and returns whether all succeeded. */

@@ -255,8 +255,8 @@ public enum Reason implements LabeledEnum {
     CANNOT_DRAIN("a node needs to be drained, but Holdfast cannot do that safely"),
     /** A node that Holdfast has paused or drained is no longer under any hold, so it is activated. */
     HOLDS_ENDED("the node no longer needs to be paused or drained, so it may take new tasks"),
-    /** Pins that another host added are removed. */
-    PIN_LEFT_OVER("these services no longer need the temporary pins that another host added"),
+    /** Pins are removed after another host has had time to do so. */
+    PIN_LEFT_OVER("these services no longer need their temporary pins, which no other host has removed"),
     /** Pins that this host added are removed. */
     PIN_NO_LONGER_NEEDED(
             "these services are running with their data again or may move without it, so their temporary pins are no longer needed");

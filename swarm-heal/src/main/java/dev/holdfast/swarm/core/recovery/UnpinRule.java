@@ -36,9 +36,11 @@ public final class UnpinRule implements Rule {
         if (removablePins.isEmpty() || Recovery.isInProgress(world) || mayRescheduleTasks(world)) {
             return Plan.nothingToDo();
         }
-        Set<String> pinnedByThisHost = hasOtherHostForcedLast(world) ? Set.of() : Recovery.pinnedServices(world);
+        Set<String> pinnedByThisHost = Recovery.pinnedServices(world);
+        boolean leavesPinsToForcer = hasOtherHostForcedLast(world);
         List<Operation.ServicePin> ownPins = removablePins.stream()
                 .filter(pin -> pinnedByThisHost.contains(pin.serviceId()))
+                .filter(pin -> !leavesPinsToForcer || isMovable(pin, world))
                 .toList();
         // This host's own pins have a shorter grace period than those of other hosts, so an action never mixes the two.
         List<Operation.ServicePin> pins = ownPins.isEmpty() ? removablePins : ownPins;
@@ -62,6 +64,14 @@ public final class UnpinRule implements Rule {
                             .filter(age -> earliest.isBefore(peer.reportedAt().minus(Duration.ofSeconds(age))))
                             .isPresent();
         });
+    }
+
+    private static boolean isMovable(Operation.ServicePin pin, World world) {
+        return world.persistentState()
+                .taskMap()
+                .findServiceById(pin.serviceId())
+                .filter(spec -> SwarmService.isMovable(spec.labels()))
+                .isPresent();
     }
 
     private static List<Operation.ServicePin> findRemovablePins(World world) {

@@ -216,6 +216,21 @@ class PinsTest {
     }
 
     @Test
+    void removesOwnPinOfMovableServiceAlthoughAnotherHostHasForced() {
+        Operation pin = new Operation.Pin(DataSafety.pinsForForce(swarm.builder.world()));
+        swarm.builder
+                .recordAction(new Plan.Act(pin, Reason.PIN_NEEDED, RequiredPolicy.ANY), Result.SUCCESS)
+                .receiveReports(new ManagerReportBuilder(2)
+                        .leader("m1")
+                        .forcedSecondsAgo(60)
+                        .build());
+        swarm.labels.put("holdfast.data", "movable");
+
+        swarm.pinnedTo("host3").poll().advanceSeconds(LONG_WAIT_SECONDS);
+        assertThat(swarm.describePlan(Rules.UNPIN)).isEqualTo("unpin db on host3");
+    }
+
+    @Test
     void restoresPinRemovedByDeployUnlessServiceHasMoved() {
         swarm.forceAndPinToLostHost()
                 .advanceSeconds(BEYOND_ALL_TIMEOUTS_SECONDS)
