@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>After convergence, each partition must have exactly one MASTER, which no other router should have preempted, which
  * alone has the VIPs, and which does not change. Without faults, no gap may exceed Master_Down_Interval, and two
- * MASTERs may not overlap for more than one interval. At all times, a router may only send the advertisements that its
+ * MASTERs may not overlap for more than one interval, or two with signatures or such an owner. At all times, a router may only send the advertisements that its
  * timers and events account for, and a stalled MASTER may send none.
  *
  * <p>In a handover, a router that has resigned must neither advertise nor announce until it is MASTER again, and may
@@ -102,7 +102,9 @@ final class Simulation {
         hasOwnerSendingFromVip = hosts.stream().anyMatch(Host::hasNoOtherAddress);
         // With clock skew, a MASTER is only accepted after it answers a challenge, and may have to resign twice.
         longestWait = withDrift(4 * interval) + 2 * maxDelay + (schedule.signed() ? withDrift(longestHandover()) : 0);
-        longestOverlap = withDrift((schedule.signed() ? 2 : 1) * interval) + (schedule.signed() ? 5 : 3) * maxDelay;
+        // Likewise, an owner that sends from the VIP is only heard from the advertisement after its announcement.
+        boolean needsSecondRound = schedule.signed() || hasOwnerSendingFromVip;
+        longestOverlap = withDrift((needsSecondRound ? 2 : 1) * interval) + (needsSecondRound ? 5 : 3) * maxDelay;
     }
 
     /**
