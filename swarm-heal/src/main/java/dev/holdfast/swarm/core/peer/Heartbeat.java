@@ -217,6 +217,12 @@ public record Heartbeat(
         return swarm.state().equals(Optional.of(state));
     }
 
+    /** Returns whether the agent has Swarm support, but no recent answer from Docker, as is common after a boot. */
+    public boolean awaitsDocker() {
+        // Only an agent with Swarm support reports the phase of its quarantine.
+        return swarm.state().isEmpty() && healing.forces().quarantine().isPresent();
+    }
+
     public boolean seesLeader() {
         return isIn(SwarmState.HAS_LEADER);
     }

@@ -103,7 +103,13 @@ final class NodeLoss {
                 .filter(report -> report.swarm().state().isPresent()
                         && report.swarm().stateMillis() < Timing.NODE_RETURN.toMillis())
                 .isPresent();
+        // Docker can run tasks and report to the leader before it answers the agent.
+        boolean dockerStateIsUnknown = NodeLookup.agent(node, world)
+                .filter(agent -> agent.reportedAt().isYoungerThan(KnownPeers.PRESENCE_TIMEOUT, world.now())
+                        && agent.report().awaitsDocker())
+                .isPresent();
         return dockerStateIsNew
+                || dockerStateIsUnknown
                 || world.transientState().nodeTimers().stateSince(node).isYoungerThan(Timing.NODE_RETURN, world.now());
     }
 
