@@ -36,8 +36,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>After convergence, each partition must have exactly one MASTER, which no other router should have preempted, which
  * alone has the VIPs, and which does not change. Without faults, no gap may exceed Master_Down_Interval, and two
- * MASTERs may not overlap for more than one interval, or two with signatures or such an owner. At all times, a router may only send the advertisements that its
- * timers and events account for, and a stalled MASTER may send none.
+ * MASTERs may not overlap for more than one interval, or two if they sign or if one of them is such an owner. At all
+ * times, a router may only send the advertisements that its timers and events account for, and a stalled MASTER may
+ * send none.
  *
  * <p>In a handover, a router that has resigned must neither advertise nor announce until it is MASTER again, and may
  * keep the VIPs for at most {@link VirtualRouter#ANNOUNCEMENT_TIMEOUT_NANOS} after it has heard its successor. Without
@@ -68,7 +69,6 @@ final class Simulation {
     /** The longest time that a partition may be without a MASTER. */
     private final long longestWait;
 
-    private final long longestOverlap;
     /** Whether there is an address owner that sends from the VIP, because it has no other address. */
     private final boolean hasOwnerSendingFromVip;
 
@@ -81,6 +81,8 @@ final class Simulation {
     private long lastTransition;
     private final long[] gapSince = {Long.MAX_VALUE, Long.MAX_VALUE, Long.MAX_VALUE};
     private final long[] overlapSince = {Long.MAX_VALUE, Long.MAX_VALUE, Long.MAX_VALUE};
+    /** Whether an owner that sends from the VIP has taken part in the partition's current overlap. */
+    private final boolean[] overlapsWithOwner = new boolean[PARTITIONS];
 
     private record Step(long at, long order, Runnable action) implements Comparable<Step> {
         @Override
@@ -102,9 +104,13 @@ final class Simulation {
         hasOwnerSendingFromVip = hosts.stream().anyMatch(Host::hasNoOtherAddress);
         // With clock skew, a MASTER is only accepted after it answers a challenge, and may have to resign twice.
         longestWait = withDrift(4 * interval) + 2 * maxDelay + (schedule.signed() ? withDrift(longestHandover()) : 0);
-        // Likewise, an owner that sends from the VIP is only heard from the advertisement after its announcement.
-        boolean needsSecondRound = schedule.signed() || hasOwnerSendingFromVip;
-        longestOverlap = withDrift((needsSecondRound ? 2 : 1) * interval) + (needsSecondRound ? 5 : 3) * maxDelay;
+    }
+
+    /** A signed MASTER must first answer a challenge, and an owner that sends from the VIP must first announce it. */
+    private long longestOverlap(int partition) {
+        return schedule.signed() || overlapsWithOwner[partition]
+                ? withDrift(2 * interval) + 5 * maxDelay
+                : withDrift(interval) + 3 * maxDelay;
     }
 
     /**
@@ -426,6 +432,7 @@ final class Simulation {
                 // Until its wait ends, a resigned router may be unaware of an owner that claimed the VIP earlier.
                 boolean waits = resigned && !host.hearsClaimant && hasOwnerSendingFromVip;
                 rivals[host.partition] += host.isMaster() && !waits ? 1 : 0;
+                overlapsWithOwner[host.partition] |= host.isMaster() && host.hasNoOtherAddress();
             }
         }
         for (int partition = 0; partition < PARTITIONS; partition++) {
@@ -436,13 +443,14 @@ final class Simulation {
             overlapSince[partition] = rivals[partition] > 1 && advertising[partition] > 0
                     ? Math.min(overlapSince[partition], now)
                     : Long.MAX_VALUE;
+            overlapsWithOwner[partition] &= overlapSince[partition] != Long.MAX_VALUE;
             check(
                     now - Math.max(gapSince[partition], unstableUntil) <= longestWait,
                     "partition ",
                     partition,
                     " has been without a master for too long");
             check(
-                    now - Math.max(overlapSince[partition], unstableUntil) <= longestOverlap,
+                    now - Math.max(overlapSince[partition], unstableUntil) <= longestOverlap(partition),
                     "partition ",
                     partition,
                     " has had two masters for too long");
